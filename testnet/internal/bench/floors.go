@@ -19,8 +19,6 @@ import (
 
 	"grapevine/node/loadgen"
 	"grapevine/services/social"
-	"grapevine/store"
-	"grapevine/store/badgerdb"
 )
 
 // A post is four rows in a node's engine: the post, its entries in the author's index and
@@ -31,60 +29,88 @@ const (
 	rowBytes    = 150
 )
 
-// postRows returns keys and values of the n-th post of a writer.
-func postRows(writer, n int) (keys, values [rowsPerPost][]byte) {
-	for i := range keys {
-		keys[i] = fmt.Appendf(nil, "%d/%05d/%012d", i, writer, n)
-		values[i] = make([]byte, rowBytes)
+// rows are those of a post.
+type rows struct{ keys, values [rowsPerPost][]byte }
+
+// postRows returns the n-th post of a writer.
+func postRows(writer, n int) (r rows) {
+	for i := range r.keys {
+		r.keys[i] = fmt.Appendf(nil, "%d/%05d/%012d", i, writer, n)
+		r.values[i] = make([]byte, rowBytes)
 	}
-	return keys, values
+	return r
 }
 
 // commits runs concurrent writers for the duration d, each of which commits repeatedly.
-func commits(ctx context.Context, d time.Duration, writers int, commit func(keys, values [rowsPerPost][]byte) error) (loadgen.Outcome, error) {
+func commits(ctx context.Context, d time.Duration, writers int, commit func(rows) error) (loadgen.Outcome, error) {
 	var serial atomic.Int64
 	return loadgen.Loop(ctx, writers, d, func(_ context.Context, writer, _ int) error {
 		return commit(postRows(writer, int(serial.Add(1))))
 	})
 }
 
-// grouped measures the product's own engine, in which concurrent commits share syncs.
-func grouped(ctx context.Context, dir string, d time.Duration, writers int) (o loadgen.Outcome, err error) {
-	db, err := badgerdb.Open(ctx, badgerdb.Config{Dir: dir})
-	if err != nil {
-		return o, err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	return commits(ctx, d, writers, func(keys, values [rowsPerPost][]byte) error {
-		return db.Commit(ctx, batchOf(keys, values))
-	})
+// openBadger opens Badger by itself, with synced writes.
+func openBadger(dir string) (*badger.DB, error) {
+	return badger.Open(badger.DefaultOptions(dir).WithSyncWrites(true).WithDetectConflicts(false).WithLogger(nil).WithMemTableSize(8 << 20))
 }
 
-func batchOf(keys, values [rowsPerPost][]byte) *store.Batch {
-	var b store.Batch
-	for i := range keys {
-		b.Put(keys[i], values[i])
-	}
-	return &b
-}
-
-// bare measures Badger with a synced transaction for each commit.
-func bare(ctx context.Context, dir string, d time.Duration, writers int) (o loadgen.Outcome, err error) {
-	db, err := badger.Open(badger.DefaultOptions(dir).WithSyncWrites(true).WithLogger(nil).WithMemTableSize(16 << 20))
-	if err != nil {
-		return o, err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	return commits(ctx, d, writers, func(keys, values [rowsPerPost][]byte) error {
-		return db.Update(func(txn *badger.Txn) error {
-			for i := range keys {
-				if err := txn.Set(keys[i], values[i]); err != nil {
-					return err
-				}
+// commit writes posts in one transaction.
+func commit(db *badger.DB, posts ...rows) error {
+	return db.Update(func(txn *badger.Txn) (err error) {
+		for _, p := range posts {
+			for i := range p.keys {
+				err = errors.Join(err, txn.Set(p.keys[i], p.values[i]))
 			}
-			return nil
-		})
+		}
+		return err
 	})
+}
+
+// maxGroup is how many posts surely fit a transaction.
+const maxGroup = 512
+
+// grouped measures Badger with one transaction for all commits that wait.
+func grouped(ctx context.Context, dir string, d time.Duration, writers int) (o loadgen.Outcome, err error) {
+	db, err := openBadger(dir)
+	if err != nil {
+		return o, err
+	}
+	type request struct {
+		rows
+		done chan error
+	}
+	waiting, closed := make(chan request, maxGroup), make(chan error)
+	go func() {
+		for first := range waiting {
+			posts, writers := []rows{first.rows}, []chan error{first.done}
+			for range len(waiting) {
+				r := <-waiting
+				posts, writers = append(posts, r.rows), append(writers, r.done)
+			}
+			err := commit(db, posts...)
+			for _, done := range writers {
+				done <- err
+			}
+		}
+		closed <- db.Close()
+	}()
+	o, err = commits(ctx, d, writers, func(post rows) error {
+		done := make(chan error, 1)
+		waiting <- request{post, done}
+		return <-done
+	})
+	close(waiting)
+	return o, errors.Join(err, <-closed)
+}
+
+// bare measures Badger with a transaction for each commit.
+func bare(ctx context.Context, dir string, d time.Duration, writers int) (o loadgen.Outcome, err error) {
+	db, err := openBadger(dir)
+	if err != nil {
+		return o, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	return commits(ctx, d, writers, func(post rows) error { return commit(db, post) })
 }
 
 // Serve is the HTTP floor, which runs in its own process. GET /stored returns the bytes

@@ -12,8 +12,8 @@ import (
 
 const (
 	// settleTime is the pause between the load and the idle measurement, in which fan-out
-	// and compaction finish.
-	settleTime = 5 * time.Second
+	// and compaction finish, and memory is given back.
+	settleTime = 30 * time.Second
 	idlePeriod = 10 * time.Second
 )
 

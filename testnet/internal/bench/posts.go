@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/loadgen"
-	"grapevine/store/badgerdb"
 )
 
 // posting is a series of posts, and what they cost. A round lasts until its posts are in
@@ -70,23 +70,23 @@ func (b *bench) extremes(ctx context.Context) error {
 	return nil
 }
 
-// twice measures one client that asks a bare handler, and then commits to two engines at
+// twice measures one client that asks a bare handler, and then commits to two Badgers at
 // once.
 func (b *bench) twice(ctx context.Context, dir string, d time.Duration, _ int) (o loadgen.Outcome, err error) {
-	var disks [2]*badgerdb.DB
+	var disks [2]*badger.DB
 	for i := range disks {
-		if disks[i], err = badgerdb.Open(ctx, badgerdb.Config{Dir: filepath.Join(dir, strconv.Itoa(i))}); err != nil {
+		if disks[i], err = openBadger(filepath.Join(dir, strconv.Itoa(i))); err != nil {
 			return o, err
 		}
 		defer func() { err = errors.Join(err, disks[i].Close()) }()
 	}
 	c, request := &conn{addr: b.floors[0].addr}, render("GET", "/stored", "", nil)
 	defer c.close()
-	return commits(ctx, d, 1, func(keys, values [rowsPerPost][]byte) error {
+	return commits(ctx, d, 1, func(post rows) error {
 		_, err := c.call(request)
 		var both errgroup.Group
 		for _, db := range disks {
-			both.Go(func() error { return db.Commit(ctx, batchOf(keys, values)) })
+			both.Go(func() error { return commit(db, post) })
 		}
 		return errors.Join(err, both.Wait())
 	})
