@@ -12,8 +12,8 @@ import (
 
 // DataFormat is the format number of data directories. It is increased by changes that an
 // earlier build would misread, in the engine's keys or in the values. A directory without
-// a number has format 1.
-const DataFormat = 1
+// a number has format 1. Format 2 adds the journals of the engine.
+const DataFormat = 2
 
 // formatFile is the name of the file that holds the format number.
 const formatFile = "format"

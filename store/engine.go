@@ -15,7 +15,7 @@ type Engine interface {
 	// Commit applies a batch atomically and returns when it is durable (synced).
 	// Concurrent commits share syncs. It returns ErrBatchTooLarge, ErrNoSpace, or
 	// ErrEngineClosed without having applied anything. ctx limits only the wait for the
-	// commit's turn; a commit that has begun is not interrupted.
+	// commit's turn; a commit that has begun is not interrupted. It keeps nothing of the batch.
 	Commit(ctx context.Context, b *Batch) error
 	// MaxBatch returns the greatest Batch.Size that Commit accepts.
 	MaxBatch() int

@@ -1,20 +1,29 @@
 package badgerdb
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/pb"
 
 	"grapevine/store"
 )
 
-// dataPrefix is the first byte of every stored key, so that no key is empty or collides
-// with Badger's own, which begin with "!badger!".
-const dataPrefix = 'd'
+const (
+	// dataPrefix is the first byte of every stored key, so that no key is empty or collides
+	// with Badger's own, which begin with "!badger!".
+	dataPrefix = 'd'
+	// wholeKey is the last key that is written of each version.
+	wholeKey = "whole"
+)
 
-// apply makes a group of batches durable in one transaction with one sync. Only the
-// committer calls it, so there is a single writer.
+// apply makes a group of batches durable with one sync. The committer makes one call at a
+// time.
 func (db *DB) apply(group []*store.Batch) error {
 	if failure := db.failed.Load(); failure != nil {
 		return *failure
@@ -22,45 +31,136 @@ func (db *DB) apply(group []*store.Batch) error {
 	if _, readOnly := db.space.check(); readOnly {
 		return store.ErrNoSpace
 	}
-	start := time.Now()
-	version := db.views.latest() + 1
-	if err := db.write(group, version); err != nil {
-		// Part of the group may be on disk, and a repeated sync may not report the pages
-		// that the failed one dropped. Only recovery can tell what was written.
-		err = fmt.Errorf("badgerdb: a write failed midway, restart the node to recover: %w", err)
-		db.failed.Store(&err)
-		return err
-	}
+	start, size := time.Now(), 0
 	for _, batch := range group {
-		db.space.wrote(batch.Size())
-		for _, op := range batch.Ops {
-			db.recent.wrote(op, version)
+		size += batch.Size()
+	}
+	if db.journal == nil || !db.journal.fits(size) {
+		if err := db.turn(); err != nil {
+			return db.fail(err)
 		}
 	}
-	db.badger.SetDiscardTs(db.views.publish(version))
+	written, err := db.journal.write(group)
+	if err != nil {
+		return db.fail(err)
+	}
+	db.space.wrote(size)
+	db.views.publish(written)
 	db.metrics.synced(group, time.Since(start))
 	return nil
 }
 
-// write commits a group as one version.
-func (db *DB) write(group []*store.Batch, version uint64) error {
-	txn := db.badger.NewTransactionAt(version-1, true)
-	defer txn.Discard()
-	for _, batch := range group {
-		for _, op := range batch.Ops {
-			if err := set(txn, op); err != nil {
-				return err
-			}
+// fail refuses all further writes. A part of the last may be on disk, and a repeated sync may
+// not report the pages that the failed one dropped. Only recovery can tell what was written.
+func (db *DB) fail(cause error) error {
+	err := fmt.Errorf("badgerdb: a write failed midway, restart the node to recover: %w", cause)
+	db.failed.CompareAndSwap(nil, &err)
+	return *db.failed.Load()
+}
+
+// turn begins the next buffer, and moves the full one to Badger meanwhile. It first waits for
+// the one before, so writers go no faster than Badger.
+func (db *DB) turn() (err error) {
+	db.moving.Wait()
+	if failure := db.failed.Load(); failure != nil {
+		return *failure
+	}
+	full, now := db.journal, db.views.latest()
+	if full == nil {
+		db.journal, err = openJournal(db.dir, now.version+1, 0)
+		return err
+	}
+	db.moving.Go(func() {
+		db.rest.end()
+		if err := move(db.badger, now.layers[0]); err != nil {
+			_ = db.fail(err) // the next commit returns it
+			return
 		}
+		db.badger.SetDiscardTs(db.views.moved(full.version))
+		db.rest.allow()
+	})
+	db.journal, err = openJournal(db.dir, full.version+1, full.used)
+	return errors.Join(err, full.file.Close())
+}
+
+// move writes a buffer to Badger, durably. A loader, unlike a transaction, keeps the order of the
+// keys, in which Badger takes them much faster. Repeating a move after a crash does no harm.
+func move(to *badger.DB, l layer) error {
+	deleted := []byte{1} // as in Badger's backups
+	loader, kv := to.NewKVLoader(1), &pb.KV{Key: []byte{dataPrefix}, Version: l.version}
+	c := cursor{layer: l, step: 1}
+	for c.seek(nil); c.valid(); c.next() {
+		kv.Key, kv.Value, kv.Meta = append(kv.Key[:1], l.key(c.now())...), l.value(c.now()), nil
+		if c.now().deletes {
+			kv.Meta = deleted
+		}
+		if err := loader.Set(kv); err != nil {
+			return err
+		}
+	}
+	if err := loader.Finish(); err != nil {
+		return err
+	}
+	return markWhole(to, l.version)
+}
+
+func markWhole(db *badger.DB, version uint64) error {
+	txn := db.NewTransactionAt(version-1, true)
+	defer txn.Discard()
+	if err := txn.Set([]byte(wholeKey), nil); err != nil {
+		return err
 	}
 	return txn.CommitAt(version, nil)
 }
 
-func set(txn *badger.Txn, op store.BatchOp) error {
-	if op.Delete {
-		return txn.Delete(stored(op.Key))
+// lastWhole returns the newest version that Badger has completely. Where there has never been a
+// journal, that is all it has.
+func lastWhole(db *badger.DB) (uint64, error) {
+	txn := db.NewTransactionAt(db.MaxVersion(), false)
+	defer txn.Discard()
+	item, err := txn.Get([]byte(wholeKey))
+	if errors.Is(err, badger.ErrKeyNotFound) {
+		return txn.ReadTs(), nil
 	}
-	return txn.Set(stored(op.Key), op.Value)
+	if err != nil {
+		return 0, err
+	}
+	return item.Version(), nil
+}
+
+// absorb moves what only the journals have to Badger, and removes them. It returns a new version,
+// which is marked as whole.
+func absorb(db *badger.DB, dir string) (uint64, error) {
+	version, err := lastWhole(db)
+	if err != nil {
+		return 0, err
+	}
+	layers, err := readJournals(dir, version)
+	if err != nil {
+		return 0, err
+	}
+	for _, l := range layers {
+		if err := move(db, l); err != nil {
+			return 0, err
+		}
+		version = l.version
+	}
+	if db.MaxVersion() > version {
+		return 0, fmt.Errorf("%s is missing", journalName(version+1))
+	}
+	if err := markWhole(db, version+1); err != nil {
+		return 0, err
+	}
+	return version + 1, removeJournals(dir)
+}
+
+func removeJournals(dir string) error {
+	for turn := range uint64(2) {
+		if err := os.Remove(filepath.Join(dir, journalName(turn))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 // stored returns the key under which Badger stores a key.

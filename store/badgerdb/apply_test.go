@@ -23,7 +23,7 @@ func TestAfterAWriteThatFailedMidwayEveryCommitFailsUntilReopened(t *testing.T) 
 	if err := commit("before"); err != nil {
 		t.Fatal(err)
 	}
-	if err := db.badger.Close(); err != nil { // simulates a failing disk
+	if err := db.journal.file.Close(); err != nil { // simulates a failing disk
 		t.Fatal(err)
 	}
 	first := commit("during")
@@ -33,9 +33,7 @@ func TestAfterAWriteThatFailedMidwayEveryCommitFailsUntilReopened(t *testing.T) 
 	if second := commit("after"); !errors.Is(second, first) {
 		t.Errorf("got %v, want the first failure, %v", second, first)
 	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	_ = db.Close() // the file is closed already
 
 	if db, err = Open(t.Context(), Config{Dir: dir, MinFreeBytes: 1}); err != nil {
 		t.Fatal(err)

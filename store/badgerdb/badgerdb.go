@@ -53,6 +53,9 @@ type DB struct {
 	dir     string
 	log     *slog.Logger
 	badger  *badger.DB
+	journal *journal       // nil before the first commit
+	moving  sync.WaitGroup // a full buffer, to Badger
+	rest    rest
 	views   *views
 	recent  *recent
 	commits *committer
@@ -99,12 +102,19 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), unflushed: unflushed, space: space, recent: new(recent), views: newViews(bdb.MaxVersion())}
+	version, err := absorb(bdb, cfg.Dir)
+	if err != nil {
+		return nil, errors.Join(explain(cfg.Dir, err), bdb.Close())
+	}
+	bdb.SetDiscardTs(version)
+	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), unflushed: unflushed, space: space, recent: new(recent), views: newViews(version)}
 	space.reserve = db.reserve
 	db.metrics = newMetrics(db)
 	if err := db.metrics.register(cfg.Metrics); err != nil {
 		return nil, errors.Join(fmt.Errorf("badgerdb: register metrics: %w", err), bdb.Close())
 	}
+	db.rest.badger = bdb
+	db.rest.allow()
 	db.commits = startCommitter(db.apply)
 	db.scrubs.Go(func() { db.runScrub(cfg.ScrubEvery, db.closing) })
 	db.stop = sync.OnceValue(db.shutDown)
@@ -117,15 +127,14 @@ func (db *DB) View(fn func(store.Snapshot) error) error {
 	if err := db.Err(); err != nil {
 		return err
 	}
-	version, ok := db.views.enter()
+	now, ok := db.views.enter()
 	if !ok {
 		return store.ErrEngineClosed
 	}
-	defer db.views.leave(version)
-	txn := db.badger.NewTransactionAt(version, false)
-	defer db.discard(txn)
+	s := &snapshot{state: now, db: db}
+	defer s.close()
 	defer faulting()()
-	return fn(snapshot{db, txn})
+	return fn(s)
 }
 
 // Commit implements store.Engine. It also returns store.ErrBatchTooLarge for a key longer
@@ -163,7 +172,7 @@ func (db *DB) Stats() store.EngineStats {
 
 // Close implements store.Engine. It waits for queued commits and open views, so it must
 // not be called from within a view. If the directory has vanished or cannot be written, it
-// returns an error: the logs, where they are, have what was committed.
+// returns an error: journals and logs, where they are, have what was committed.
 func (db *DB) Close() error { return db.stop() }
 
 func (db *DB) shutDown() error {
@@ -173,7 +182,7 @@ func (db *DB) shutDown() error {
 	db.views.close()
 	db.metrics.unregister()
 	closed := make(chan error, 1)
-	go func() { closed <- db.badger.Close() }() // tries to write the last table for ever
+	go func() { closed <- db.closeFiles() }() // tries to write the last table for ever
 	for failed := 0; failed < maxUnflushed; {
 		select {
 		case err := <-closed:
@@ -186,6 +195,33 @@ func (db *DB) shutDown() error {
 		}
 	}
 	return fmt.Errorf("badgerdb: close: the last table cannot be written to %s; check that the directory is there", db.dir)
+}
+
+// closeFiles moves the last buffer to Badger, and compacts the newest tables, so that a restart
+// removes overwritten and deleted data at the latest. It does neither on a disk that is full or has
+// failed: compacting a damaged table would hide the damage.
+func (db *DB) closeFiles() error {
+	db.moving.Wait()
+	db.rest.end()
+	if db.journal == nil {
+		return db.badger.Close()
+	}
+	err := db.journal.file.Close()
+	if _, readOnly := db.space.check(); err != nil || readOnly || db.failed.Load() != nil {
+		return errors.Join(err, db.badger.Close())
+	}
+	if err := errors.Join(move(db.badger, db.views.latest().layers[0]), db.badger.Close()); err != nil {
+		return err
+	}
+	if err := removeJournals(db.dir); err != nil {
+		return err
+	}
+	again, err := badger.OpenManaged(db.badger.Opts().WithCompactL0OnClose(true))
+	if err != nil {
+		return err
+	}
+	again.SetDiscardTs(db.journal.version)
+	return again.Close()
 }
 
 // maxUnflushed is how often Close lets Badger try to write a memory table, once a second.

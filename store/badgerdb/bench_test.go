@@ -55,6 +55,7 @@ func openBare(b *testing.B) *badger.DB {
 // commitAll distributes b.N commits of random keys over the writers.
 func commitAll(b *testing.B, writers int, commit func(key, value []byte) error) {
 	b.Helper()
+	b.ReportAllocs()
 	var next atomic.Int64
 	var running sync.WaitGroup
 	b.ResetTimer()

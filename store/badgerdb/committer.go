@@ -22,8 +22,9 @@ type committer struct {
 	room  *semaphore.Weighted // the unused part of maxWaiting
 
 	mu      sync.Mutex
-	changed sync.Cond  // waiting grew, or closed was set
+	changed sync.Cond  // there may be something for run to do
 	waiting []*request // in order of arrival
+	busy    bool       // apply is running
 	closed  bool
 
 	ended chan struct{} // closed when run has returned
@@ -57,7 +58,10 @@ func (c *committer) commit(ctx context.Context, b *store.Batch) error {
 		return err
 	}
 	defer c.room.Release(size)
-
+	if c.claim() { // waking the committer, and being woken, takes a good part of a sync's time
+		defer c.release()
+		return c.apply([]*store.Batch{b})
+	}
 	r := &request{batch: b, done: make(chan error, 1)}
 	if err := c.enqueue(r); err != nil {
 		return err
@@ -70,6 +74,25 @@ func (c *committer) commit(ctx context.Context, b *store.Batch) error {
 			return ctx.Err()
 		}
 		return <-r.done
+	}
+}
+
+// claim lets the caller apply a batch itself, if nobody else writes or waits.
+func (c *committer) claim() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.busy || c.closed || len(c.waiting) > 0 {
+		return false
+	}
+	c.busy = true
+	return true
+}
+
+func (c *committer) release() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.busy = false; c.closed || len(c.waiting) > 0 {
+		c.changed.Signal()
 	}
 }
 
@@ -107,6 +130,7 @@ func (c *committer) run() {
 		for _, r := range group {
 			r.done <- err
 		}
+		c.release()
 	}
 }
 
@@ -115,9 +139,10 @@ func (c *committer) run() {
 func (c *committer) take() []*request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for len(c.waiting) == 0 && !c.closed {
+	for c.busy || len(c.waiting) == 0 && !c.closed {
 		c.changed.Wait()
 	}
+	c.busy = true
 	n, size := 0, 0
 	for n < len(c.waiting) {
 		size += c.waiting[n].batch.Size()

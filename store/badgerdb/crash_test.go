@@ -126,7 +126,7 @@ func TestAWriteTornByACrashIsThereWholeOrNotAtAll(t *testing.T) {
 // tear truncates the data of the write-ahead log at an offset.
 func tear(t *testing.T, dir string, at int64) {
 	t.Helper()
-	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	logs, err := filepath.Glob(filepath.Join(dir, "JOURNAL*"))
 	if err != nil || len(logs) != 1 {
 		t.Fatalf("want one write-ahead log, found %q, %v", logs, err)
 	}

@@ -104,11 +104,11 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	m.group.Collect(out)
 
 	// Open a view, so that the tree is not closed in the meantime.
-	version, ok := m.db.views.enter()
+	now, ok := m.db.views.enter()
 	if !ok {
 		return
 	}
-	defer m.db.views.leave(version)
+	defer m.db.views.leave(now.version)
 	for _, level := range m.db.badger.Levels() {
 		label := strconv.Itoa(level.Level)
 		gauge(tablesDesc, float64(level.NumTables), label)

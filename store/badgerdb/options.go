@@ -17,7 +17,7 @@ import (
 // within both limits even with operations of the least size.
 const memTable = 8 << 20
 
-// openBadger opens Badger in managed mode: the committer assigns the versions. It sends to
+// openBadger opens Badger in managed mode: each buffer becomes a version. It sends to
 // unflushed, if that has room, whenever a memory table could not be written.
 func openBadger(cfg Config, unflushed chan<- struct{}) (*badger.DB, error) {
 	// If the directory is in use, skip the preflight: Badger reports the conflict.
@@ -50,7 +50,9 @@ func badgerOptions(cfg Config) badger.Options {
 	o.BlockCacheSize = 16 << 20
 	o.IndexCacheSize = 8 << 20
 	o.NumCompactors = 2
-	o.CompactL0OnClose = true // a restart removes overwritten and deleted data at the latest
+	o.NumLevelZeroTables = 8 // these three rewrite a row less often than the defaults
+	o.BaseLevelSize = 48 << 20
+	o.LevelSizeMultiplier = 6
 	o.Compression = options.Snappy
 	o.ChecksumVerificationMode = options.OnBlockRead
 	o.ValueLogFileSize = 4 << 20 // stays empty: see maxBatch

@@ -49,10 +49,14 @@ func preflight(cfg Config) error {
 		if err != nil {
 			return err
 		}
-		for _, name := range names {
+		slices.SortStableFunc(names, func(a, b string) int { return len(a) - len(b) }) // by number
+		for i, name := range names {
 			b, err := os.ReadFile(name) // logs, of twice a memory table at most
 			if err == nil {
 				err = check.verify(b)
+			}
+			if err == nil && check.pattern == "*.mem" && i < len(names)-1 {
+				err = verifyEnded(b)
 			}
 			if err != nil {
 				return fmt.Errorf("%s: %w", filepath.Base(name), err)
@@ -163,6 +167,19 @@ func verifyLog(b []byte) error {
 	beyond := finished(b[at:])
 	if len(beyond) > 1 || len(beyond) == 1 && last > 0 && beyond[0] > last+1 {
 		return fmt.Errorf("the entry at byte %d is not as it was written, and transactions follow it", at)
+	}
+	return nil
+}
+
+// verifyEnded checks a log that another follows. No crash can have left its last entries
+// incomplete.
+func verifyEnded(b []byte) error {
+	b = b[min(logHeader, len(b)):]
+	for e, ok := parseEntry(b); ok; e, ok = parseEntry(b) {
+		b = b[e.size:]
+	}
+	if !zeros(b) {
+		return errFile
 	}
 	return nil
 }

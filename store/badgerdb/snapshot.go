@@ -6,29 +6,52 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
+// snapshot reads the buffers and, below them, Badger.
 type snapshot struct {
+	state
 	db  *DB
-	txn *badger.Txn
+	txn *badger.Txn // nil until it is needed
 }
 
-func (s snapshot) Get(key []byte) (value []byte, ok bool, err error) {
-	p, version := s.db.recent.of(key), s.txn.ReadTs()
-	value, ok, known := p.get(key, version)
+func (s *snapshot) below() *badger.Txn {
+	if s.txn == nil {
+		s.txn = s.db.badger.NewTransactionAt(s.version, false)
+	}
+	return s.txn
+}
+
+func (s *snapshot) close() {
+	defer s.db.views.leave(s.version)
+	if s.txn != nil {
+		s.db.discard(s.txn)
+	}
+}
+
+func (s *snapshot) Get(key []byte) (value []byte, ok bool, err error) {
+	for _, l := range s.layers {
+		if e, found := l.get(key); found && e.deletes {
+			return nil, false, nil
+		} else if found {
+			return bytes.Clone(l.value(e)), true, nil
+		}
+	}
+	p, q := s.db.recent.of(key), question{version: s.version}
+	value, ok, known := p.get(q, key)
 	if known {
 		return value, ok, nil
 	}
 	if value, ok, err = s.read(key); err == nil {
-		p.found(key, value, ok, version)
+		p.found(q, key, value, ok)
 	}
 	return value, ok, err
 }
 
 // read reads through an iterator, because an iterator retains read errors. After such an
 // error, Badger's own Get returns an older version or none.
-func (s snapshot) read(key []byte) (value []byte, ok bool, err error) {
+func (s *snapshot) read(key []byte) (value []byte, ok bool, err error) {
 	defer s.db.recovered(new(bool), &err)
 	k := stored(key)
-	it := s.txn.NewKeyIterator(k, badger.IteratorOptions{})
+	it := s.below().NewKeyIterator(k, badger.IteratorOptions{})
 	defer it.Close()
 	it.Seek(k)
 	if err := unread(it); err != nil {
@@ -45,7 +68,49 @@ func (s snapshot) read(key []byte) (value []byte, ok bool, err error) {
 	return value, true, nil
 }
 
-func (s snapshot) Scan(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) (err error) {
+func (s *snapshot) Scan(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
+	return s.scanLayers(s.layers[:], prefix, from, reverse, fn)
+}
+
+// scanLayers merges the rows of the first layer into those of all below it.
+func (s *snapshot) scanLayers(layers []layer, prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
+	if len(layers) == 0 {
+		return s.scanUnlessEmpty(prefix, from, reverse, fn)
+	}
+	c, more := cursor{layer: layers[0], prefix: prefix, step: 1}, true
+	if reverse {
+		c.step = -1
+	}
+	c.seek(from)
+	err := s.scanLayers(layers[1:], prefix, from, reverse, func(key, value []byte) bool {
+		var replaced bool
+		replaced, more = c.before(key, fn)
+		more = more && (replaced || fn(key, value))
+		return more
+	})
+	for err == nil && more && c.valid() {
+		more = c.pass(fn)
+	}
+	return err
+}
+
+func (s *snapshot) scanUnlessEmpty(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
+	p, q := s.db.recent.of(prefix), question{s.version, true}
+	if _, _, empty := p.get(q, prefix); empty {
+		return nil
+	}
+	empty := len(from) == 0
+	err := s.scan(prefix, from, reverse, func(key, value []byte) bool {
+		empty = false
+		return fn(key, value)
+	})
+	if empty && err == nil {
+		p.found(q, prefix, nil, false)
+	}
+	return err
+}
+
+func (s *snapshot) scan(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) (err error) {
 	calling := false
 	defer s.db.recovered(&calling, &err)
 	p := stored(prefix)
@@ -75,10 +140,10 @@ func (s snapshot) Scan(prefix, from []byte, reverse bool, fn func(key, value []b
 
 // seek returns an iterator at the first row of a scan of the stored prefix p. Values are
 // stored next to their keys, so prefetching them would only cost a goroutine each.
-func (s snapshot) seek(p, from []byte, reverse bool) *badger.Iterator {
+func (s *snapshot) seek(p, from []byte, reverse bool) *badger.Iterator {
 	start := stored(from)
 	if !reverse {
-		it := s.txn.NewIterator(badger.IteratorOptions{Prefix: p})
+		it := s.below().NewIterator(badger.IteratorOptions{Prefix: p})
 		if bytes.Compare(start, p) < 0 {
 			start = p
 		}
@@ -89,7 +154,7 @@ func (s snapshot) seek(p, from []byte, reverse bool) *badger.Iterator {
 	// iterator is valid only on keys that begin with its Prefix, so Prefix is limited to
 	// what p and end have in common.
 	end := successor(p)
-	it := s.txn.NewIterator(badger.IteratorOptions{Prefix: p[:len(end)-1], Reverse: true})
+	it := s.below().NewIterator(badger.IteratorOptions{Prefix: p[:len(end)-1], Reverse: true})
 	if len(from) > 0 && bytes.Compare(start, end) < 0 {
 		it.Seek(start)
 		return it
@@ -101,11 +166,13 @@ func (s snapshot) seek(p, from []byte, reverse bool) *badger.Iterator {
 	return it
 }
 
-// successor returns the least key greater than every key that begins with p. p is a
-// stored key, so it has a byte below 0xff.
+// successor returns the least key greater than every key that begins with p, or nil if there is
+// none.
 func successor(p []byte) []byte {
-	end := bytes.TrimRight(p, "\xff")
-	end = bytes.Clone(end)
-	end[len(end)-1]++
-	return end
+	for i := len(p) - 1; i >= 0; i-- {
+		if p[i] < 0xff {
+			return append(p[:i:i], p[i]+1)
+		}
+	}
+	return nil
 }

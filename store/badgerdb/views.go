@@ -2,31 +2,37 @@ package badgerdb
 
 import "sync"
 
-// views tracks the version that new snapshots read and the versions of the open ones. New
-// snapshots read the newest published version, not Badger's newest, so readers do not
-// wait for a sync in progress.
+// state is the content of the engine at one moment: a version of Badger, and what was written
+// since.
+type state struct {
+	version uint64
+	layers  [2]layer // the newer first
+}
+
+// views tracks the state that new snapshots read, which is durable, and the versions of Badger
+// that the open ones need.
 type views struct {
 	mu     sync.Mutex
 	left   sync.Cond // signalled when a view has ended
-	newest uint64
+	newest state
 	open   map[uint64]int // views by the version they read
 	closed bool
 }
 
 func newViews(version uint64) *views {
-	v := &views{newest: version, open: make(map[uint64]int)}
+	v := &views{newest: state{version: version}, open: make(map[uint64]int)}
 	v.left.L = &v.mu
 	return v
 }
 
-// enter opens a view and returns the version it reads, or false if v is closed.
-func (v *views) enter() (version uint64, ok bool) {
+// enter opens a view and returns the state it reads, or false if v is closed.
+func (v *views) enter() (state, bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.closed {
-		return 0, false
+		return state{}, false
 	}
-	v.open[v.newest]++
+	v.open[v.newest.version]++
 	return v.newest, true
 }
 
@@ -40,19 +46,34 @@ func (v *views) leave(version uint64) {
 	}
 }
 
-// latest returns the version that new views read.
-func (v *views) latest() uint64 {
+// latest returns the state that new views read.
+func (v *views) latest() state {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.newest
 }
 
-// publish makes version the one that new views read. It returns the oldest version that
-// any view reads; data overwritten before it is no longer needed.
-func (v *views) publish(version uint64) (oldest uint64) {
+// publish lets new views read the newest buffer as it is now.
+func (v *views) publish(l layer) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.newest = version
+	if v.newest.layers[0].buffer != l.buffer {
+		v.newest.layers[1] = v.newest.layers[0]
+	}
+	v.newest.layers[0] = l
+}
+
+// moved lets new views read a version from Badger instead of its buffer. It returns the oldest
+// version that any view reads; data overwritten before it is no longer needed.
+func (v *views) moved(version uint64) (oldest uint64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.newest.version = version
+	for i, l := range v.newest.layers {
+		if l.buffer != nil && l.version == version {
+			v.newest.layers[i] = layer{}
+		}
+	}
 	oldest = version
 	for open := range v.open {
 		oldest = min(oldest, open)

@@ -1,0 +1,241 @@
+package badgerdb
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"sync"
+
+	"grapevine/store"
+)
+
+// bufferBytes is the size of a buffer, and of its journal.
+const bufferBytes = 4 << 20
+
+// buffer holds the operations that will become one version of Badger, in the order of their
+// keys. It only grows, so a state of it is a number of entries. There is one writer.
+//
+// Keys with the same first four bytes form a run. Most runs are short, and most keys are the
+// last of theirs, so an insertion touches little memory. Entries have no pointers for the
+// garbage collector to follow.
+type buffer struct {
+	version uint64
+	data    []byte // what its journal has
+
+	mu      sync.RWMutex
+	entries []entry // in the order of writing
+	runs    map[uint32]*run
+	heads   []uint32 // of the runs, ascending
+}
+
+// run has the newest entry of each of its keys, in their order.
+type run []int32
+
+// entry is an operation.
+type entry struct {
+	key, value, end uint32 // offsets in data
+	before          int32  // the entry that it replaces, or none
+	deletes         bool
+}
+
+const none = -1
+
+func newBuffer(version uint64, data []byte) *buffer {
+	return &buffer{version: version, data: data, runs: map[uint32]*run{}}
+}
+
+func headOf(key []byte) uint32 {
+	var head [4]byte
+	copy(head[:], key)
+	return binary.BigEndian.Uint32(head[:])
+}
+
+// appendOp encodes an operation: the length of its key; 0 for a delete, or one more than the
+// length of its value; key and value.
+func appendOp(b []byte, op store.BatchOp) []byte {
+	b = binary.AppendUvarint(b, uint64(len(op.Key)))
+	if op.Delete {
+		return append(append(b, 0), op.Key...)
+	}
+	b = binary.AppendUvarint(b, uint64(len(op.Value))+1)
+	return append(append(b, op.Key...), op.Value...)
+}
+
+// add enters the operations that are encoded in data[from:to], and returns the new state.
+func (b *buffer) add(from, to int) layer {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for from < to {
+		key, n := binary.Uvarint(b.data[from:])
+		value, m := binary.Uvarint(b.data[from+n:])
+		e := entry{key: uint32(from + n + m), before: none, deletes: value == 0}
+		e.value = e.key + uint32(key)
+		e.end = e.value + uint32(max(value, 1)-1)
+		b.insert(e)
+		from = int(e.end)
+	}
+	return layer{b, int32(len(b.entries))}
+}
+
+func (b *buffer) insert(e entry) {
+	head, number := headOf(b.key(e)), int32(len(b.entries))
+	r := b.runs[head]
+	if r == nil {
+		r = new(run)
+		at, _ := slices.BinarySearch(b.heads, head)
+		b.runs[head], b.heads = r, slices.Insert(b.heads, at, head)
+	}
+	if at, found := b.search(*r, b.key(e)); found {
+		e.before, (*r)[at] = (*r)[at], number
+	} else {
+		*r = slices.Insert(*r, at, number)
+	}
+	if len(b.entries) == cap(b.entries) {
+		b.entries = slices.Grow(b.entries, len(b.entries)) // append would copy it many more times
+	}
+	b.entries = append(b.entries, e)
+}
+
+func (b *buffer) key(e entry) []byte   { return b.data[e.key:e.value:e.value] }
+func (b *buffer) value(e entry) []byte { return b.data[e.value:e.end:e.end] }
+
+// search returns where a key is in a run, or would be. It looks near the end first.
+func (b *buffer) search(r run, key []byte) (at int, found bool) {
+	from, to := 0, len(r)
+	for step := 1; from < to; step *= 4 {
+		at := max(to-step, (from+to)/2)
+		switch bytes.Compare(b.key(b.entries[r[at]]), key) {
+		case 0:
+			return at, true
+		case -1:
+			from = at + 1
+		default:
+			to = at
+		}
+	}
+	return from, false
+}
+
+// layer is a buffer as it was when it had n entries. The zero layer is empty.
+type layer struct {
+	*buffer
+	n int32
+}
+
+// seen returns what the layer has of the key of an entry. The caller holds mu.
+func (l layer) seen(number int32) (entry, bool) {
+	for number >= l.n {
+		number = l.entries[number].before
+	}
+	if number == none {
+		return entry{}, false
+	}
+	return l.entries[number], true
+}
+
+// get returns the last operation on a key.
+func (l layer) get(key []byte) (entry, bool) {
+	if l.n == 0 {
+		return entry{}, false
+	}
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	if r := l.runs[headOf(key)]; r != nil {
+		if at, found := l.search(*r, key); found {
+			return l.seen((*r)[at])
+		}
+	}
+	return entry{}, false
+}
+
+// cursor visits the entries of a layer that have a prefix. It reads a few at a time, and holds
+// no lock in between.
+type cursor struct {
+	layer
+	prefix  []byte
+	step    int // 1 or -1
+	read    [32]entry
+	at, end int // in read
+}
+
+// seek moves to the first entry of a scan, as store.Snapshot defines it.
+func (c *cursor) seek(from []byte) {
+	within := len(from) > 0 && bytes.HasPrefix(from, c.prefix)
+	switch {
+	case c.n == 0:
+	case within || len(from) > 0 && bytes.Compare(from, c.prefix) == c.step:
+		c.fill(from, true)
+	case c.step > 0:
+		c.fill(c.prefix, true)
+	default:
+		c.fill(successor(c.prefix), false)
+	}
+}
+
+func (c *cursor) valid() bool { return c.at < c.end }
+func (c *cursor) now() entry  { return c.read[c.at] }
+
+func (c *cursor) next() {
+	if c.at++; c.at == len(c.read) {
+		c.fill(c.key(c.read[c.at-1]), false)
+	}
+}
+
+// fill reads the entries that follow a key. In reverse, nil stands after all keys.
+func (c *cursor) fill(from []byte, inclusive bool) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	c.at, c.end = 0, 0
+	h, within := slices.BinarySearch(c.heads, headOf(from))
+	if c.step < 0 && from == nil {
+		h, within = len(c.heads), false
+	}
+	for h = c.start(h, within, true); h >= 0 && h < len(c.heads); h, within = h+c.step, false {
+		r, i := *c.runs[c.heads[h]], 0
+		if within {
+			at, found := c.search(r, from)
+			i = c.start(at, found, inclusive)
+		} else if c.step < 0 {
+			i = len(r) - 1
+		}
+		for ; i >= 0 && i < len(r); i += c.step {
+			if c.end == len(c.read) || !bytes.HasPrefix(c.key(c.entries[r[i]]), c.prefix) {
+				return
+			}
+			if e, ok := c.seen(r[i]); ok {
+				c.read[c.end] = e
+				c.end++
+			}
+		}
+	}
+}
+
+// start turns the result of a search into the first index in the cursor's direction.
+func (c *cursor) start(at int, found, inclusive bool) int {
+	if found && !inclusive || !found && c.step < 0 {
+		return at + c.step
+	}
+	return at
+}
+
+// before passes fn the rows that come before a key of a lower layer, and the row of that key if
+// this layer has replaced it. More is false once fn has said so.
+func (c *cursor) before(key []byte, fn func(key, value []byte) bool) (replaced, more bool) {
+	for c.valid() && !replaced {
+		order := bytes.Compare(c.key(c.now()), key)
+		if order == c.step {
+			break
+		}
+		if replaced = order == 0; !c.pass(fn) {
+			return replaced, false
+		}
+	}
+	return replaced, true
+}
+
+// pass gives fn the current entry, unless that is a delete, and moves on.
+func (c *cursor) pass(fn func(key, value []byte) bool) (more bool) {
+	e := c.now()
+	c.next()
+	return e.deletes || fn(c.key(e), c.value(e))
+}

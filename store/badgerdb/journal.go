@@ -1,0 +1,165 @@
+package badgerdb
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/dgraph-io/badger/v4/y"
+	"golang.org/x/sys/unix"
+
+	"grapevine/store"
+)
+
+// A journal is the copy of a buffer on disk: a sequence of records, one for each sync. A record
+// is a checksum of its remainder (4 bytes, CRC-32C), the length of its body (4), the journal's
+// salt (8), and the body. The first body is the buffer's version (8) and the length of the
+// previous journal (4); the others are operations.
+//
+// Two files take turns and are overwritten in place: a sync then changes no metadata of the file
+// system. The random salt tells records from those of an earlier turn, and from anything that a
+// user may have put into a value.
+const (
+	saltAt       = 8
+	recordHeader = 16
+	journalStart = recordHeader + 12
+	// journalStep is by how much a file grows in its first turn.
+	journalStep = 256 << 10
+)
+
+func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", version%2) }
+
+// journal writes to a buffer and its file.
+type journal struct {
+	*buffer
+	file *os.File
+	used int // bytes of the buffer's data
+	room int // length of the file
+}
+
+// openJournal begins the journal of a version. Badger must have the one that had the file before.
+func openJournal(dir string, version uint64, previous int) (*journal, error) {
+	f, err := os.OpenFile(filepath.Join(dir, journalName(version)), os.O_WRONLY|os.O_CREATE|unix.O_DSYNC, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err == nil && info.Size() == 0 {
+		err = syncDir(dir)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	j := &journal{buffer: newBuffer(version, make([]byte, bufferBytes)), file: f, room: int(info.Size())}
+	rand.Read(j.data[saltAt:recordHeader])
+	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], version), uint32(previous)))
+	if _, err := f.WriteAt(j.data[:j.used], 0); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return j, nil
+}
+
+func syncDir(dir string) error {
+	d, err := os.Open(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// fits reports whether there is room for batches whose sizes add up to size. Those of little
+// operations would leave room for more of them than a buffer can insert quickly.
+func (j *journal) fits(size int) bool {
+	return j.used+recordHeader+size <= len(j.data) && len(j.entries) < bufferBytes/64
+}
+
+// write makes batches that fit durable, and returns the state of the buffer with them.
+func (j *journal) write(group []*store.Batch) (layer, error) {
+	at := j.used
+	record := j.data[at : at+recordHeader]
+	for _, batch := range group {
+		for _, op := range batch.Ops {
+			record = appendOp(record, op)
+		}
+	}
+	j.seal(record)
+	end := j.used
+	if end > j.room {
+		end = min(end+journalStep, len(j.data)) // zeros
+		j.room = end
+	}
+	if _, err := j.file.WriteAt(j.data[at:end], int64(at)); err != nil {
+		return layer{}, err
+	}
+	return j.add(at+recordHeader, j.used), nil
+}
+
+// seal fills in the header of the next record.
+func (j *journal) seal(record []byte) {
+	copy(record[saltAt:], j.data[saltAt:recordHeader])
+	binary.BigEndian.PutUint32(record[4:], uint32(len(record)-recordHeader))
+	binary.BigEndian.PutUint32(record, crc32.Checksum(record[4:], y.CastagnoliCrcTable))
+	j.used += len(record)
+}
+
+// recordEnd returns where the record at an offset of a journal ends, if a whole one is there.
+func recordEnd(data []byte, at int) (end int, whole bool) {
+	if at+recordHeader > len(data) || !bytes.Equal(data[at+saltAt:at+recordHeader], data[saltAt:recordHeader]) {
+		return 0, false
+	}
+	end = at + recordHeader + int(binary.BigEndian.Uint32(data[at+4:]))
+	return end, end <= len(data) && crc32.Checksum(data[at+4:end], y.CastagnoliCrcTable) == binary.BigEndian.Uint32(data[at:])
+}
+
+// readJournals returns the buffers of the versions after one, oldest first.
+func readJournals(dir string, after uint64) (layers []layer, err error) {
+	var buffers []*buffer
+	for turn := range uint64(2) {
+		data, err := os.ReadFile(filepath.Join(dir, journalName(turn)))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		if end, whole := recordEnd(data, 0); whole && end == journalStart {
+			buffers = append(buffers, newBuffer(binary.BigEndian.Uint64(data[recordHeader:]), data))
+		} else if !zeros(data) {
+			return nil, fmt.Errorf("%s: %w", journalName(turn), errFile)
+		}
+	}
+	buffers = slices.DeleteFunc(buffers, func(b *buffer) bool { return b.version <= after })
+	slices.SortFunc(buffers, func(a, b *buffer) int { return cmp.Compare(a.version, b.version) })
+	length := 0
+	for i, b := range buffers {
+		if b.version != after+1 || i > 0 && length != int(binary.BigEndian.Uint32(b.data[recordHeader+8:])) {
+			return nil, fmt.Errorf("what was written before %s is missing from %s or from a log (*.mem)", journalName(b.version), journalName(b.version-1))
+		}
+		var l layer
+		if l, length, err = replay(b); err != nil {
+			return nil, fmt.Errorf("%s: %w", journalName(b.version), err)
+		}
+		layers, after = append(layers, l), b.version
+	}
+	return layers, nil
+}
+
+// replay enters the records of a buffer that was read from its journal. A crash may have left
+// the last incomplete. If another was begun after that one, it had been synced, and is damaged.
+func replay(b *buffer) (l layer, length int, err error) {
+	l, length = layer{buffer: b}, journalStart
+	for end, whole := recordEnd(b.data, length); whole; end, whole = recordEnd(b.data, length) {
+		l, length = b.add(length+recordHeader, end), end
+	}
+	if bytes.Contains(b.data[min(length+recordHeader, len(b.data)):], b.data[saltAt:recordHeader]) {
+		err = fmt.Errorf("the record at byte %d is not as it was written, and others follow it", length)
+	}
+	return l, length, err
+}
+
+func zeros(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
