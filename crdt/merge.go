@@ -11,6 +11,9 @@ import (
 // causal.Nothing, because its Removed lists all that it has seen. The result's Removed
 // omits the dots in mine, which no longer need it.
 func Merge(local Row, mine causal.Context, remote Row, theirs causal.Context) Row {
+	if local.IsZero() && len(remote.Births) == 1 && len(remote.Fields)+len(remote.Cells)+len(remote.Removed) == 0 && !mine.Contains(remote.Births[0].Dot) {
+		return remote // a new row, as most are
+	}
 	knowsLocal := func(d causal.Dot) bool { return mine.Contains(d) || local.hasRemoved(d) }
 	knowsRemote := func(d causal.Dot) bool { return theirs.Contains(d) || remote.hasRemoved(d) }
 

@@ -1,45 +1,66 @@
 package causal
 
 import (
+	"cmp"
 	"encoding/binary"
-	"maps"
 	"slices"
 )
 
 // Vector is a version vector with exceptions: for every replica, it holds exactly the
 // sequence numbers that have been seen. The set of dots only grows, so a Vector is itself
-// a CRDT under Merge. The zero value is not usable; create one with NewVector. A Vector
-// is not safe for concurrent use.
+// a CRDT under Merge. The zero Vector is empty. A Vector is not safe for concurrent use.
 type Vector struct {
-	seen map[Replica]Ranges
+	seen []history // ascending by replica
+}
+
+// history is the sequence numbers seen of a replica, at least one.
+type history struct {
+	replica Replica
+	Ranges
 }
 
 // NewVector returns an empty vector.
-func NewVector() *Vector { return &Vector{seen: map[Replica]Ranges{}} }
+func NewVector() *Vector { return new(Vector) }
+
+func (v *Vector) search(replica Replica) (int, bool) {
+	return slices.BinarySearchFunc(v.seen, replica, func(h history, r Replica) int { return cmp.Compare(h.replica, r) })
+}
+
+// Ranges returns the sequence numbers seen of a replica. The caller must not modify them.
+func (v *Vector) Ranges(replica Replica) Ranges {
+	if i, found := v.search(replica); found {
+		return v.seen[i].Ranges
+	}
+	return nil
+}
 
 // Contains reports whether d has been seen.
-func (v *Vector) Contains(d Dot) bool { return v.seen[d.Replica].Contains(d.Seq) }
+func (v *Vector) Contains(d Dot) bool { return v.Ranges(d.Replica).Contains(d.Seq) }
 
 // Add records that d has been seen.
 func (v *Vector) Add(d Dot) { v.AddRange(d.Replica, Range{d.Seq, d.Seq}) }
 
 // AddRange records that all sequence numbers in r of a replica have been seen.
 func (v *Vector) AddRange(replica Replica, r Range) {
-	v.seen[replica] = v.seen[replica].Add(r)
+	i, found := v.search(replica)
+	if !found {
+		v.seen = slices.Insert(v.seen, i, history{replica: replica})
+	}
+	v.seen[i].Ranges = v.seen[i].Add(r)
 }
 
 // Merge adds all dots of o to v.
 func (v *Vector) Merge(o *Vector) {
-	for replica, rs := range o.seen {
-		for _, r := range rs {
-			v.AddRange(replica, r)
+	for _, h := range o.seen {
+		for _, r := range h.Ranges {
+			v.AddRange(h.replica, r)
 		}
 	}
 }
 
 // Max returns the highest sequence number seen of a replica, 0 if there is none.
 func (v *Vector) Max(replica Replica) uint64 {
-	rs := v.seen[replica]
+	rs := v.Ranges(replica)
 	if len(rs) == 0 {
 		return 0
 	}
@@ -49,13 +70,16 @@ func (v *Vector) Max(replica Replica) uint64 {
 // Missing returns the dots that o has seen and v has not.
 func (v *Vector) Missing(o *Vector) *Vector {
 	missing := NewVector()
-	for replica, theirs := range o.seen {
-		if rs := theirs.Subtract(v.seen[replica]); len(rs) > 0 {
-			missing.seen[replica] = rs
+	for _, theirs := range o.seen {
+		if rs := theirs.Subtract(v.Ranges(theirs.replica)); len(rs) > 0 {
+			missing.seen = append(missing.seen, history{theirs.replica, rs})
 		}
 	}
 	return missing
 }
+
+// Intersect returns the dots that both v and o have seen.
+func (v *Vector) Intersect(o *Vector) *Vector { return o.Missing(v).Missing(v) }
 
 // Empty reports whether v contains no dots.
 func (v *Vector) Empty() bool { return len(v.seen) == 0 }
@@ -63,36 +87,40 @@ func (v *Vector) Empty() bool { return len(v.seen) == 0 }
 // Len returns the number of dots seen.
 func (v *Vector) Len() uint64 {
 	var n uint64
-	for _, rs := range v.seen {
-		n += rs.Len()
+	for _, h := range v.seen {
+		n += h.Len()
 	}
 	return n
 }
 
 // Covers reports whether v has seen everything that o has.
-func (v *Vector) Covers(o *Vector) bool { return v.Missing(o).Empty() }
+func (v *Vector) Covers(o *Vector) bool {
+	return !slices.ContainsFunc(o.seen, func(h history) bool { return len(h.Subtract(v.Ranges(h.replica))) > 0 })
+}
 
 // Clone returns an independent copy.
 func (v *Vector) Clone() *Vector {
-	c := NewVector()
-	for replica, rs := range v.seen {
-		c.seen[replica] = slices.Clone(rs)
+	c := &Vector{slices.Clone(v.seen)}
+	for i, h := range c.seen {
+		c.seen[i].Ranges = slices.Clone(h.Ranges)
 	}
 	return c
 }
 
 // Replicas returns the replicas of which v contains dots, ascending.
-func (v *Vector) Replicas() []Replica { return slices.Sorted(maps.Keys(v.seen)) }
-
-// Ranges returns the sequence numbers seen of a replica. The caller must not modify them.
-func (v *Vector) Ranges(replica Replica) Ranges { return v.seen[replica] }
+func (v *Vector) Replicas() (replicas []Replica) {
+	for _, h := range v.seen {
+		replicas = append(replicas, h.replica)
+	}
+	return replicas
+}
 
 // Append appends the encoding of v. Equal vectors have equal encodings.
 func (v *Vector) Append(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(v.seen)))
-	for _, replica := range v.Replicas() {
-		b = binary.BigEndian.AppendUint64(b, uint64(replica))
-		b = appendRanges(b, v.seen[replica])
+	for _, h := range v.seen {
+		b = binary.BigEndian.AppendUint64(b, uint64(h.replica))
+		b = appendRanges(b, h.Ranges)
 	}
 	return b
 }
@@ -118,7 +146,7 @@ func ConsumeVector(b []byte) (*Vector, []byte, error) {
 		if replica <= previous || len(rs) == 0 {
 			return nil, nil, ErrMalformed
 		}
-		v.seen[replica], previous, b = rs, replica, rest
+		v.seen, previous, b = append(v.seen, history{replica, rs}), replica, rest
 	}
 	return v, b, nil
 }
