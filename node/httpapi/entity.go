@@ -2,7 +2,7 @@ package httpapi
 
 import (
 	"compress/gzip"
-	"fmt"
+	"encoding/hex"
 	"net/http"
 
 	"github.com/klauspost/compress/gzhttp"
@@ -33,8 +33,9 @@ func (x *exchange) isTagged() bool {
 // Every node gives a body the same tag. It is weak, since proxies may compress.
 func (x *exchange) tag(body []byte) {
 	x.held = false
-	h, tag := x.Header(), fmt.Sprintf(`"%x"`, xxh3.Hash128(body).Bytes())
-	h.Set("ETag", "W/"+tag)
+	sum := xxh3.Hash128(body).Bytes()
+	h, tag := x.Header(), `"`+hex.EncodeToString(sum[:])+`"`
+	h.Set("Etag", "W/"+tag)
 	h.Set("Cache-Control", "private, no-cache") // a browser may keep it, and asks each time
 	if console.Matches(x.r.Header.Get("If-None-Match"), tag) {
 		x.status = http.StatusNotModified

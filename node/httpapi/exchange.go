@@ -141,7 +141,7 @@ func (x *exchange) Write(b []byte) (int, error) {
 	if x.status == http.StatusNotModified {
 		return len(b), nil
 	}
-	n, err := x.ResponseWriter.Write(b)
+	n, err := writeJoined(x.ResponseWriter, x.r, b)
 	x.written += int64(n)
 	return n, err
 }

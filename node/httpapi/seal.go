@@ -7,8 +7,10 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/tink-crypto/tink-go/v2/daead/subtle"
+	"github.com/zeebo/xxh3"
 
 	"grapevine/services/social"
 )
@@ -19,7 +21,10 @@ import (
 type seals struct {
 	cipher *subtle.AESSIV
 	mixed  func() bool
+	last   *[1024]atomic.Pointer[sealing] // by hash: pages are asked for again and again
 }
+
+type sealing struct{ text, use, sealed string }
 
 // sealed begins a sealed text. No text of a build that did not seal begins like this.
 const sealed = "1."
@@ -37,7 +42,7 @@ func newSeals(key []byte, mixed func() bool) (seals, error) {
 		return seals{}, fmt.Errorf("derive the key of cursors: %w", err)
 	}
 	cipher, err := subtle.NewAESSIV(long)
-	return seals{cipher, mixed}, err
+	return seals{cipher, mixed, new([1024]atomic.Pointer[sealing])}, err
 }
 
 // seal returns a text that open accepts for the same use. Equal texts are sealed alike, so
@@ -46,11 +51,19 @@ func (s seals) seal(text, use string) string {
 	if text == "" || s.mixed() {
 		return text
 	}
+	place := &s.last[xxh3.HashString(text)%uint64(len(s.last))]
+	if known := place.Load(); known != nil && known.text == text && known.use == use {
+		return known.sealed
+	}
 	b, err := s.cipher.EncryptDeterministically([]byte(text), []byte(use))
 	if err != nil {
 		panic(err) // the text is longer than any address space
 	}
-	return sealed + base64.RawURLEncoding.EncodeToString(b)
+	made := &sealing{text, use, sealed + base64.RawURLEncoding.EncodeToString(b)}
+	if use != eventOf {
+		place.Store(made)
+	}
+	return made.sealed
 }
 
 // open returns the text that was sealed for a use, and false if there is none. Earlier
