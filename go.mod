@@ -8,9 +8,7 @@ require (
 	github.com/alecthomas/kong v1.17.0 // the command line, its help and its environment
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.109.1 // the words of S3 that versitygw uses
 	github.com/bbrks/go-blurhash v1.2.0 // what is shown while a picture loads
-	github.com/blevesearch/bleve/v2 v2.6.3 // postings of the search index on disk
-	github.com/blevesearch/bleve_index_api v1.4.1 // what bleve's index is used through
-	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // the terms of one file of that index
+	github.com/blevesearch/bleve/v2 v2.6.3 // tests: the ranking that ours must not fall below
 	github.com/blevesearch/snowballstem v0.9.0 // stemmers of the languages that are searched
 	github.com/coder/websocket v1.8.15 // streams over WebSocket
 	github.com/danielgtaylor/huma/v2 v2.37.2 // validation and the OpenAPI document, from one declaration
@@ -72,7 +70,6 @@ require (
 	aidanwoods.dev/go-result v0.3.1 // indirect
 	filippo.io/bigmod v0.1.1-0.20260103110540-f8a47775ebe5 // indirect
 	filippo.io/keygen v1.0.0 // indirect
-	github.com/RoaringBitmap/roaring/v2 v2.14.5 // indirect
 	github.com/benbjohnson/clock v1.3.5 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/bits-and-blooms/bitset v1.24.2 // indirect
@@ -212,6 +209,7 @@ require (
 	github.com/Azure/go-ntlmssp v0.1.1 // indirect
 	github.com/DataDog/datadog-go/v5 v5.9.1 // indirect
 	github.com/Microsoft/go-winio v0.6.2 // indirect
+	github.com/RoaringBitmap/roaring/v2 v2.14.5 // the documents that were removed from a file of the search index
 	github.com/adhocore/gronx v1.20.4 // the times that cron expressions name
 	github.com/andybalholm/brotli v1.2.3 // indirect
 	github.com/aws/aws-sdk-go-v2 v1.45.1 // indirect
@@ -264,6 +262,8 @@ require (
 )
 
 require (
+	github.com/blevesearch/bleve_index_api v1.4.1 // indirect
+	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
 	github.com/ebitengine/purego v0.8.3 // indirect
 	github.com/parquet-go/bitpack v1.0.0 // indirect

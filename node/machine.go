@@ -19,10 +19,11 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/node/dns"
+	"grapevine/node/httpapi"
 	"grapevine/p2p"
 	"grapevine/p2p/libp2pnet"
 	"grapevine/p2p/swim"
-	"grapevine/services/search/scorch"
+	"grapevine/services/search/segments"
 	"grapevine/store/archive"
 	"grapevine/store/badgerdb"
 	"grapevine/store/blocks"
@@ -90,7 +91,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if deps.Blocks, err = blocks.OpenDir(filepath.Join(cfg.Data, "blocks")); err != nil {
 		return err
 	}
-	index, err := scorch.Open(filepath.Join(cfg.Data, "search"), log)
+	index, err := segments.Open(filepath.Join(cfg.Data, "search"), log)
 	if err != nil {
 		return err
 	}
@@ -196,6 +197,8 @@ func (m *Machine) bind(flag, addr string, encrypted *tls.Config) (net.Listener, 
 	l := listener{tcp, tcp.(*net.TCPListener)}
 	if encrypted != nil {
 		l.Listener = tls.NewListener(tcp, encrypted)
+	} else if flag == "--http" {
+		l.Listener = httpapi.Joining(l.tcp)
 	}
 	m.parts.add("the listener of "+flag, func() error {
 		if err := l.Close(); !errors.Is(err, net.ErrClosed) { // as the HTTP server usually did

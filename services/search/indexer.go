@@ -56,9 +56,10 @@ type Indexer struct {
 	indexed map[store.Partition]bool // written only by Run
 
 	// The fields below are used only by Run.
-	begun bool                          // begin has succeeded
-	noted uint64                        // the position stored in the index
-	held  map[store.Partition]*heldKeys // of partitions that are catching up
+	analyzer text.Analyzer
+	begun    bool                          // begin has succeeded
+	noted    uint64                        // the position stored in the index
+	held     map[store.Partition]*heldKeys // of partitions that are catching up
 }
 
 // heldKeys holds the rows that changed while this node did not serve their partition. The
@@ -73,12 +74,12 @@ const unbegun = math.MaxUint64
 
 const (
 	readChunk  = 1000                   // changes read from the log at once
-	applyChunk = 500                    // rows indexed at once
+	applyChunk = 128                    // rows indexed at once
 	pause      = 100 * time.Millisecond // time for changes to accumulate
 	maxHeld    = 100_000                // keys held; beyond that, partitions are indexed again
-	// idleFactor is the ratio of the indexer's idle time to its working time. Under load,
-	// few large batches cost less than many small ones, at the price of a later index.
-	idleFactor = 5
+	// idleFactor is the ratio of the indexer's idle time to its working time. Under load it
+	// leaves room for requests, and still reads most rows while the engine has them in memory.
+	idleFactor = 1
 )
 
 // NewIndexer returns an indexer. It answers for no partition before Run.

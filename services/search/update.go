@@ -17,7 +17,7 @@ import (
 
 // take indexes the next changes of the log.
 func (x *Indexer) take(ctx context.Context, changes []store.Change) error {
-	now := map[store.Key]bool{}
+	now := make([]store.Key, 0, len(changes))
 	for _, c := range changes {
 		if !x.isIndexed(c.Partition) {
 			continue // it is indexed as a whole once this node serves it
@@ -26,13 +26,14 @@ func (x *Indexer) take(ctx context.Context, changes []store.Change) error {
 			switch {
 			case k.Family != schema.FamilyPost && k.Family != schema.FamilyUser && k.Family != schema.FamilyReach:
 			case x.cfg.Serves(c.Partition):
-				now[k] = true
+				now = append(now, k)
 			default:
 				x.hold(c, k)
 			}
 		}
 	}
-	if err := x.index(ctx, slices.Collect(maps.Keys(now))); err != nil {
+	slices.SortFunc(now, func(a, b store.Key) int { return cmp.Compare(a.Sort, b.Sort) }) // an index takes the newest id fastest
+	if err := x.index(ctx, slices.Compact(now)); err != nil {
 		return err
 	}
 	x.taken.Store(changes[len(changes)-1].Seq)
@@ -60,7 +61,7 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 		if err != nil {
 			return err
 		}
-		var entries []store.Entry
+		entries := make([]store.Entry, 0, len(chunk))
 		for i, k := range chunk {
 			if k.Family != schema.FamilyReach {
 				entries = append(entries, store.Entry{Key: k, Row: rows[i]})
@@ -78,7 +79,8 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 // apply updates the index to rows of accounts and posts, and stores notes with them. It has no direct
 // posts, no reposts, and nothing of accounts that are not to be found.
 func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[string][]byte) error {
-	b := text.Batch{Notes: notes}
+	x.analyzer.Reset()
+	b := text.Batch{Notes: notes, Put: make([]text.Document, 0, len(entries))}
 	posts := make([]social.Post, 0, len(entries))
 	for _, e := range entries {
 		var err error
@@ -125,10 +127,10 @@ func (x *Indexer) addPost(b *text.Batch, p social.Post, author crdt.Row) {
 	for i, tag := range p.Tags {
 		p.Tags[i] = cmp.Or(social.FoldTag(tag), tag) // an earlier build folded less
 	}
-	b.Put = append(b.Put, text.Post{
+	b.Put = append(b.Put, x.analyzer.Post(text.Post{
 		ID: p.ID, Author: p.Author, Text: p.Text, Tags: p.Tags,
 		Public: p.Visibility == social.Public && standing != social.Silenced, Partition: x.partitionOf(p.ID),
-	}.Document())
+	}))
 }
 
 func (x *Indexer) partitionOf(id string) uint16 {

@@ -2,9 +2,12 @@ package text
 
 import (
 	"encoding/binary"
+	"math"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/zeebo/xxh3"
 
 	"grapevine/services/text"
 )
@@ -43,45 +46,88 @@ type User struct {
 
 // terms collects the terms of a field.
 type terms struct {
-	list  []Term
-	index map[string]int // of those after the first fewTerms, which are quicker to compare
-	room  []uint32       // for first occurrences
+	list   []Term
+	first  [128]uint8     // 1 + the place in list of the first term with a hash, 0 if there is none
+	others map[string]int // the places of those that are not in first
+	room   []uint32       // for the first two occurrences of each
 }
 
-const fewTerms = 32
+// Analyzer makes documents in memory that it uses again. The zero Analyzer is ready.
+type Analyzer struct {
+	words     []word
+	fields    []Field
+	terms     []Term
+	positions []uint32
+}
 
-func newTerms(n int) terms { return terms{list: make([]Term, 0, n), room: make([]uint32, 0, n)} }
+// Reset makes the documents so far invalid.
+func (a *Analyzer) Reset() {
+	a.fields, a.terms, a.positions = a.fields[:0], a.terms[:0], a.positions[:0]
+}
 
-func (t *terms) find(text string) (int, bool) {
-	for i := range min(len(t.list), fewTerms) {
-		if t.list[i].Text == text {
-			return i, true
+// maxRoom bounds the elements of each kind that an Analyzer keeps for later documents.
+const maxRoom = 1 << 14
+
+// take returns an empty slice for n elements from the unused part of room.
+func take[T any](room *[]T, n int) []T {
+	if cap(*room)-len(*room) < n {
+		*room = make([]T, 0, max(n, min(2*cap(*room), maxRoom)))
+	}
+	at := len(*room)
+	*room = (*room)[:at+n]
+	return (*room)[at : at : at+n]
+}
+
+func (a *Analyzer) newTerms(n int) terms {
+	return terms{list: take(&a.terms, n), room: take(&a.positions, 2*n)}
+}
+
+func (a *Analyzer) once(texts ...string) []Term {
+	t := a.newTerms(len(texts))
+	return t.once(texts...)
+}
+
+// find returns the place of a term and, if it is new, notes that it will have the next.
+func (t *terms) find(text string) (at int, found bool) {
+	at = len(t.list)
+	for hash, try := xxh3.HashString(text), 0; try < 4; hash, try = hash>>8, try+1 {
+		first := &t.first[hash%uint64(len(t.first))]
+		if *first == 0 && at < math.MaxUint8 {
+			*first = uint8(at + 1)
+			return at, false
+		}
+		if *first > 0 && t.list[*first-1].Text == text {
+			return int(*first - 1), true
 		}
 	}
-	i, ok := t.index[text]
-	return i, ok
+	if known, found := t.others[text]; found {
+		return known, true
+	}
+	if t.others == nil {
+		t.others = map[string]int{}
+	}
+	t.others[text] = at
+	return at, false
 }
 
 func (t *terms) add(text string, at uint32) {
-	if i, ok := t.find(text); ok {
+	if i, found := t.find(text); found {
 		t.list[i].At = append(t.list[i].At, at)
-		return
+	} else {
+		t.begin(text, at)
 	}
+}
+
+func (t *terms) begin(text string, at uint32) {
 	n := len(t.list)
-	if n == fewTerms {
-		t.index = map[string]int{}
-	}
-	if n >= fewTerms {
-		t.index[text] = n
-	}
-	t.room = append(t.room, at)
-	t.list = append(t.list, Term{Text: text, At: t.room[n : n+1 : n+1]})
+	t.room = append(t.room, at, 0)
+	t.list = append(t.list, Term{Text: text, At: t.room[2*n : 2*n+1 : 2*n+2]})
 }
 
 func (t *terms) once(texts ...string) []Term {
 	for _, s := range texts {
 		if _, ok := t.find(s); !ok {
-			t.add(s, 0)
+			t.begin(s, 0)
 		}
 	}
 	return t.list
@@ -90,11 +136,16 @@ func (t *terms) once(texts ...string) []Term {
 func once(texts ...string) []Term { return new(terms).once(texts...) }
 
 // Document returns the document of a post.
-func (p Post) Document() Document {
-	ws := words(p.Text)
+func (p Post) Document() Document { return new(Analyzer).Post(p) }
+
+// Post returns the document of a post, which is valid until Reset.
+func (a *Analyzer) Post(p Post) Document {
+	a.words = wordsIn(a.words, p.Text)
+	ws := a.words
 	language := languageOf(p.Text, ws)
-	written, stems := newTerms(len(ws)), newTerms(len(ws))
-	for _, w := range ws {
+	written, stems := a.newTerms(len(ws)), a.newTerms(len(ws))
+	for i := range ws {
+		w := &ws[i]
 		if !w.run {
 			stems.add(w.stem(language), w.at)
 		}
@@ -104,12 +155,12 @@ func (p Post) Document() Document {
 			stems.add(form, w.at)
 		}
 	}
-	d := Document{ID: p.ID, Length: len(ws), Fields: append(make([]Field, 0, 8), []Field{
+	d := Document{ID: p.ID, Length: len(ws), Fields: append(take(&a.fields, 8), []Field{
 		{Name: fieldWord, Positions: true, Terms: written.list},
 		{Name: fieldStem, Terms: stems.list},
-		{Name: fieldTag, Terms: once(p.Tags...)},
-		{Name: fieldAuthor, Terms: once(p.Author)},
-		{Name: fieldLanguage, Terms: once(language)},
+		{Name: fieldTag, Terms: a.once(p.Tags...)},
+		{Name: fieldAuthor, Terms: a.once(p.Author)},
+		{Name: fieldLanguage, Terms: a.once(language)},
 	}...)}
 	if p.Public {
 		var listed terms
@@ -117,11 +168,11 @@ func (p Post) Document() Document {
 			listed.once(listedTerm(tag, p.Partition))
 		}
 		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: listed.list},
-			Field{Name: fieldLength, Terms: once(strconv.Itoa(roughly(len(ws))))})
+			Field{Name: fieldLength, Terms: a.once(strconv.Itoa(roughly(len(ws))))})
 	} else {
 		confine(d.Fields, p.Author)
 	}
-	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: once(partitionTerm(p.Partition))})
+	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: a.once(partitionTerm(p.Partition))})
 	return d
 }
 

@@ -1,6 +1,6 @@
 // Package text implements the text index of one node: splitting texts into words, parsing
 // queries, matching and ranking documents. The postings are stored in an Engine: Memory,
-// for simulations, or services/search/scorch, on disk.
+// for simulations, or services/search/segments, on disk.
 //
 // DESIGN.md in services/search explains how all nodes rank alike.
 package text
@@ -14,7 +14,7 @@ var ErrDamaged = errors.New("text: the index is damaged")
 // Engine stores documents by their terms. It is safe for concurrent use.
 type Engine interface {
 	// Apply makes a batch visible atomically. It becomes durable later, and never before
-	// the batches that were applied earlier.
+	// the batches that were applied earlier. It keeps no slice of its documents.
 	Apply(Batch) error
 	// View calls read with a consistent snapshot of the index.
 	View(read func(Snapshot) error) error

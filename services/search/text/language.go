@@ -85,7 +85,8 @@ func languageOf(s string, ws []word) string {
 	}
 	var votes [len16]int
 	total := 0
-	for _, w := range ws {
+	for n := range ws {
+		w := &ws[n]
 		if w.run {
 			continue
 		}
@@ -149,7 +150,7 @@ func scriptOf(s string) string {
 
 // stem returns the stem of a word in a language. If the language is unknown, ASCII words
 // are stemmed as English.
-func (w word) stem(code string) string {
+func (w *word) stem(code string) string {
 	if code == Unknown && ascii(w.lower) {
 		code = "en"
 	}
@@ -161,7 +162,7 @@ func (w word) stem(code string) string {
 	if known := place.Load(); known != nil && known.in == l && known.word == w.lower {
 		return known.stem
 	}
-	w.lower = strings.Clone(w.lower) // or the whole text would be kept
+	w = &word{lower: strings.Clone(w.lower)} // or the whole text would be kept
 	env := snowballstem.NewEnv(w.bare())
 	l.stem(env)
 	stem := text.Word(env.Current())
@@ -192,7 +193,7 @@ func lookUp(code string) *language {
 
 // stems returns the distinct stems under which a query's word may be indexed: in the
 // given language, or in all if code is empty.
-func (w word) stems(code string) []string {
+func (w *word) stems(code string) []string {
 	if code != "" {
 		return []string{w.stem(code)}
 	}

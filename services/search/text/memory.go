@@ -60,7 +60,7 @@ func (m *Memory) add(d Document) {
 			k := termKey{f.Name, t.Text}
 			p := Posting{Document: s.number, Count: len(t.At), Length: float64(d.Length)}
 			if f.Positions {
-				p.At = t.At
+				p.At = slices.Clone(t.At)
 			}
 			m.terms[k] = append(m.terms[k], p)
 			s.terms = append(s.terms, k)

@@ -27,10 +27,10 @@ type word struct {
 }
 
 // forms returns all spellings under which a word is found.
-func (w word) forms() []string { return append([]string{w.folded}, w.others()...) }
+func (w *word) forms() []string { return append([]string{w.folded}, w.others()...) }
 
 // others returns the forms besides the folded one.
-func (w word) others() (out []string) {
+func (w *word) others() (out []string) {
 	if len(w.also) == 0 && w.compound == "" {
 		return nil
 	}
@@ -43,22 +43,30 @@ func (w word) others() (out []string) {
 }
 
 // words splits a text into words, in order. It accepts any text.
-func words(typed string) []word {
+func words(typed string) []word { return wordsIn(nil, typed) }
+
+// wordsIn is words in the memory of an earlier result.
+func wordsIn(room []word, typed string) []word {
 	s, from := composed(typed)
-	out := split(s)
+	out := split(room[:0], s)
 	join(s, out)
-	for i, w := range out {
-		out[i].start, out[i].end = from.span(w.start, w.end)
+	for i := range out {
+		out[i].start, out[i].end = from.span(out[i].start, out[i].end)
 	}
 	return out
 }
 
-func split(s string) []word {
-	out := make([]word, 0, strings.Count(s, " ")+1)
+func split(out []word, s string) []word {
 	at := uint32(0)
 	for i := 0; i < len(s); {
 		r, size := utf8.DecodeRuneInString(s[i:])
-		switch {
+		switch n := simple(s[i:]); {
+		case n > 0:
+			lower := strings.ToLower(s[i : i+n])
+			out, at = append(out, word{folded: lower, lower: lower, start: i, end: i + n, at: at}), at+1
+			i += n
+		case r == ' ':
+			i++
 		case unspaced(r):
 			end := i + span(s[i:], func(r rune) bool { return unspaced(r) || attached(r) })
 			out, at = appendRun(out, s, i, end, at)
@@ -82,12 +90,24 @@ func split(s string) []word {
 	return out
 }
 
+// simple returns the length of the word at the beginning of s if it has only letters and digits
+// of ASCII, and 0 otherwise. Most words do, and need none of the rules for others.
+func simple(s string) (n int) {
+	for n < len(s) && ((s[n]|0x20)-'a' < 26 || s[n]-'0' < 10) {
+		n++
+	}
+	if n > maxWord || n < len(s) && (s[n] >= utf8.RuneSelf || s[n] == '\'' || s[n] == '`') {
+		return 0
+	}
+	return n
+}
+
 // join finds the words that are written as one, or apart, or with a hyphen.
 func join(s string, ws []word) {
 	for i := 0; i < len(ws); {
 		next := i + 1
 		whole := ws[i].folded
-		for next < len(ws) && joined(s, ws[next-1], ws[next]) {
+		for next < len(ws) && joined(s, &ws[next-1], &ws[next]) {
 			whole += ws[next].folded
 			next++
 		}
@@ -101,7 +121,7 @@ func join(s string, ws []word) {
 // joined reports whether what stands between two words makes them one for many people:
 // a hyphen, the narrow gap of Persian, the quotes within a Hebrew abbreviation, or the
 // points of U.S.A.
-func joined(s string, a, b word) bool {
+func joined(s string, a, b *word) bool {
 	if a.run || b.run || a.at == b.at {
 		return false
 	}
@@ -197,7 +217,7 @@ var spelledOut = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "ø", "
 var articles = set("l d j m t s n c qu jusqu lorsqu puisqu quoiqu un all dall dell nell sull")
 
 // bare returns the word in lower case without an elided article.
-func (w word) bare() string {
+func (w *word) bare() string {
 	if article, rest, ok := strings.Cut(w.lower, "'"); ok && articles[article] {
 		return rest
 	}

@@ -1,4 +1,4 @@
-package scorch_test
+package segments_test
 
 import (
 	"bytes"
@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/search/scorch"
+	"grapevine/services/search/segments"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 )
@@ -98,7 +98,7 @@ func TestPostsForFollowersChangeNothingForOthersOnDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		gets := func(x *scorch.Index) (all string) {
+		gets := func(x *segments.Index) (all string) {
 			view(t, x, func(s text.Snapshot) error {
 				stats, err := q.Statistics(s)
 				if err != nil {
@@ -145,7 +145,7 @@ func tagsOf(t *testing.T, e text.Engine, prefix string) (tags []text.Tag) {
 }
 
 // store applies a batch and waits until it is durable.
-func store(t testing.TB, x *scorch.Index, b text.Batch) {
+func store(t testing.TB, x *segments.Index, b text.Batch) {
 	t.Helper()
 	durable := make(chan struct{})
 	b.Durable = func() { close(durable) }
@@ -227,7 +227,7 @@ func TestADamagedIndexIsMadeAnewOrSaysThatItIsDamaged(t *testing.T) {
 	}
 }
 
-func fill(t testing.TB, x *scorch.Index, n int) {
+func fill(t testing.TB, x *segments.Index, n int) {
 	t.Helper()
 	var b text.Batch
 	for i := range n {
@@ -251,10 +251,12 @@ func BenchmarkIndex(b *testing.B) {
 	zipf := rand.NewZipf(random, 1.1, 1, 50_000)
 	x := open(b, b.TempDir())
 	const batch = 500
+	var a text.Analyzer
 	for b.Loop() {
 		var chunk text.Batch
+		a.Reset()
 		for range batch {
-			chunk.Put = append(chunk.Put, makePost(random.IntN(1<<30), sentence(zipf, random)).Document())
+			chunk.Put = append(chunk.Put, a.Post(makePost(random.IntN(1<<30), sentence(zipf, random))))
 		}
 		if err := x.Apply(chunk); err != nil {
 			b.Fatal(err)
@@ -314,5 +316,58 @@ func BenchmarkSearch(b *testing.B) {
 			b.ReportMetric(float64(times[len(times)/2].Microseconds()), "p50-µs")
 			b.ReportMetric(float64(times[len(times)*99/100].Microseconds()), "p99-µs")
 		})
+	}
+}
+
+// postingsOf describes all that a snapshot has of the words that begin with a prefix.
+func postingsOf(s text.Snapshot, prefix string) (all []string) {
+	_ = s.Terms("w", prefix, func(term string, _ uint64) bool {
+		list, _ := s.Postings("w", term)
+		for p, ok, _ := list.Seek(0); ok; p, ok, _ = list.Seek(p.Document + 1) {
+			id, _ := s.ID(p.Document)
+			all = append(all, fmt.Sprint(term, list.Count(), id, p.Length, p.At))
+		}
+		return true
+	})
+	slices.Sort(all)
+	return all
+}
+
+func TestASnapshotStaysAsItWasWhileFilesAreMergedAndFewRemain(t *testing.T) {
+	t.Parallel()
+	dir, random := t.TempDir(), rand.New(rand.NewPCG(5, 6))
+	disk, memory := open(t, dir), new(text.Memory)
+	change := func(puts int) (b text.Batch) {
+		for range puts {
+			b.Put = append(b.Put, makePost(random.IntN(3000), fmt.Sprint("grape g", random.IntN(500), " grape")).Document())
+		}
+		for range 30 {
+			b.Remove = append(b.Remove, makePost(random.IntN(3000), "").ID)
+		}
+		_ = memory.Apply(b) // never fails
+		return b
+	}
+	store(t, disk, change(2000))
+	for round := range 24 {
+		if err := disk.Apply(change(60)); err != nil {
+			t.Fatal(err)
+		}
+		var want []string
+		view(t, memory, func(s text.Snapshot) error { want = postingsOf(s, "g"); return nil })
+		view(t, disk, func(s text.Snapshot) error {
+			store(t, disk, change(100))
+			hitsOf(t, disk, "grape") // counts in a later snapshot
+			if got := postingsOf(s, "g"); !slices.Equal(got, want) || len(got) < 1000 {
+				return fmt.Errorf("round %d: %d postings differ from the %d in memory", round, len(got), len(want))
+			}
+			return nil
+		})
+		if round%8 == 7 {
+			_ = disk.Close() // never fails
+			disk = open(t, dir)
+		}
+	}
+	if files, err := os.ReadDir(filepath.Join(dir, "search")); err != nil || len(files) > 10 {
+		t.Errorf("%d files, %v", len(files), err)
 	}
 }

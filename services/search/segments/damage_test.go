@@ -1,4 +1,4 @@
-package scorch_test
+package segments_test
 
 import (
 	"errors"
@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"grapevine/services/search/scorch"
+	"grapevine/services/search/segments"
 	"grapevine/services/search/text"
 )
 
@@ -22,10 +22,12 @@ func TestAnIndexIsMadeAnewAfterItsFilesWereHarmedUnderIt(t *testing.T) {
 		name, files string
 		harm        func(path string) error
 	}{
-		{"segments emptied", "*.zap", cut(0)},
-		{"segments cut in the middle", "*.zap", cut(0.5)},
-		{"the list of segments emptied", "root.bolt", cut(0)},
-		{"the list of segments of noise", "root.bolt", noise},
+		{"segments emptied", "*.segment", cut(0)},
+		{"segments cut in the middle", "*.segment", cut(0.5)},
+		{"segments of noise", "*.segment", noise},
+		{"segments removed", "*.segment", os.Remove},
+		{"the list of segments emptied", "manifest", cut(0)},
+		{"the list of segments of noise", "manifest", noise},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -82,7 +84,7 @@ func stat(t *testing.T, path string) fs.FileInfo {
 }
 
 // grow adds a segment, on disk.
-func grow(t *testing.T, x *scorch.Index, i int) {
+func grow(t *testing.T, x *segments.Index, i int) {
 	t.Helper()
 	store(t, x, segment(i))
 }
@@ -97,7 +99,7 @@ func segment(i int) (b text.Batch) {
 
 // use adds segments, enough for several merges, and searches, until the index reports
 // damage. It continues after other errors, as the indexer does.
-func use(t *testing.T, x *scorch.Index, from int) (err error) {
+func use(t *testing.T, x *segments.Index, from int) (err error) {
 	t.Helper()
 	q, err := text.ParsePosts("grape OR vi* OR wime~", text.Filter{})
 	if err != nil {

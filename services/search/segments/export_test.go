@@ -1,4 +1,4 @@
-package scorch
+package segments
 
 import (
 	"testing"

@@ -1,4 +1,4 @@
-package scorch_test
+package segments_test
 
 import (
 	"bufio"
@@ -15,7 +15,7 @@ import (
 
 	"github.com/blevesearch/bleve/v2"
 
-	"grapevine/services/search/scorch"
+	"grapevine/services/search/segments"
 	"grapevine/services/search/text"
 )
 
@@ -141,7 +141,7 @@ func (c cranfield) outOfTheBox(t *testing.T) func(string) []string {
 // ours searches n nodes, each with a part of the documents.
 func (c cranfield) ours(t *testing.T, n int) func(string) []string {
 	t.Helper()
-	nodes := make([]*scorch.Index, n)
+	nodes := make([]*segments.Index, n)
 	batches := make([]text.Batch, n)
 	for id, d := range c.docs {
 		i := int(id[25]+id[24]*7) % n
@@ -188,9 +188,9 @@ func (c cranfield) ours(t *testing.T, n int) func(string) []string {
 	}
 }
 
-func open(t testing.TB, dir string) *scorch.Index {
+func open(t testing.TB, dir string) *segments.Index {
 	t.Helper()
-	x, err := scorch.Open(filepath.Join(dir, "search"), slog.New(slog.DiscardHandler))
+	x, err := segments.Open(filepath.Join(dir, "search"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

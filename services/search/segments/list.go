@@ -1,0 +1,91 @@
+package segments
+
+import (
+	"encoding/binary"
+
+	"github.com/RoaringBitmap/roaring/v2"
+)
+
+// A posting is the distance from the document of the previous one, and a number n, both as
+// varints. If n is odd, n/2 bytes of positions follow, as varints too. Otherwise the term occurs
+// n/2 times. In a file, postings are in blocks, which a search can skip: each begins with the
+// distance to its last document, and its length.
+
+// blockBytes is the length from which a block is full.
+const blockBytes = 256
+
+// list reads the postings of a term in a segment. Documents are numbered from 1.
+type list struct {
+	n           uint32 // postings in all
+	block, rest []byte // what is left of the current block, and the others
+	last        uint32 // the last document of the current block
+	document    uint32 // of the current posting
+	occurrences []byte // its n and positions
+}
+
+// seek moves to the first posting of a document from one on, and reports whether there is any.
+func (l *list) seek(document uint32) bool {
+	for l.last < document {
+		if len(l.rest) == 0 {
+			return false
+		}
+		distance, b := uvarint(l.rest)
+		size, b := uvarint(b)
+		l.document, l.last, l.block, l.rest = l.last, l.last+distance, b[:size], b[size:]
+	}
+	for l.document < document {
+		distance, b := uvarint(l.block)
+		n, rest := uvarint(b)
+		rest = rest[n%2*(n/2):]
+		l.document, l.occurrences, l.block = l.document+distance, b[:len(b)-len(rest)], rest
+	}
+	return true
+}
+
+func (l *list) next() bool { return l.seek(l.document + 1) }
+
+// positions returns how often the term occurs in the current document, and appends where.
+func (l *list) positions(at []uint32) (int, []uint32) {
+	n, b := uvarint(l.occurrences)
+	if n%2 == 0 {
+		return int(n / 2), at
+	}
+	for len(b) > 0 {
+		n, b = uvarint(b)
+		at = append(at, n)
+	}
+	return len(at), at
+}
+
+// among returns how many documents of an unread list are in a set.
+func among(l list, set *roaring.Bitmap) (n uint32) {
+	for each := set.Iterator(); each.HasNext() && l.seek(each.PeekNext()); {
+		if each.AdvanceIfNeeded(l.document); each.HasNext() && each.PeekNext() == l.document {
+			each.Next()
+			n++
+		}
+	}
+	return n
+}
+
+func appendOccurrences(b []byte, positions bool, at []uint32) []byte {
+	if !positions {
+		return appendUvarint(b, 2*len(at))
+	}
+	encoded := make([]byte, 0, 32)
+	for _, position := range at {
+		encoded = appendUvarint(encoded, position)
+	}
+	return append(appendUvarint(b, 2*len(encoded)+1), encoded...)
+}
+
+func appendUvarint[N int | uint32](b []byte, n N) []byte { return binary.AppendUvarint(b, uint64(n)) }
+
+// uvarint panics over damaged bytes, as all that reads a segment does: see guard.
+func uvarint(b []byte) (n uint32, rest []byte) {
+	for i := 0; ; i++ {
+		if n |= uint32(b[i]&0x7f) << (7 * i); b[i] < 0x80 {
+			return n, b[i+1:]
+		}
+	}
+}
