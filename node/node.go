@@ -141,6 +141,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("timelines: %w", err)
 	}
+	// The pages that texts keeps are made from the caches before it.
 	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
 	if err := measureCaches(metrics, accounts, relations, texts, timelines); err != nil {
@@ -218,7 +219,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Router: n.deps.Router,
 		Found:  found(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
-		Indexed: schema.Indexed, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
+		Indexed: schema.Indexed, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
 		Beside: n.blocks, KeepChanges: keptChanges,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})

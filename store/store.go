@@ -179,8 +179,9 @@ type ChangeLog interface {
 	// Last returns the Seq of the newest change, 0 if there is none.
 	Last() uint64
 	// Appended returns a channel that is signalled after changes were appended, and a
-	// function that ends the subscription. One signal may stand for several changes.
-	Appended() (appended <-chan struct{}, stop func())
+	// function that ends the subscription. One signal may stand for several changes. If families
+	// are named, changes of others need not be signalled.
+	Appended(families ...Family) (appended <-chan struct{}, stop func())
 	// Cursor returns a consumer's durable position, 0 if it has none.
 	Cursor(ctx context.Context, consumer string) (uint64, error)
 	// SaveCursor stores a consumer's position durably. Changes that all consumers have
@@ -190,7 +191,7 @@ type ChangeLog interface {
 
 // Invalidator is called with the changed keys before the write is acknowledged to its
 // client, so that caches serve no older value after the acknowledgement. It must not
-// block.
+// block, nor keep the slice.
 type Invalidator func(keys []Key)
 
 // Errors of Rows.

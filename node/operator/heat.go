@@ -66,7 +66,7 @@ func (h *Heat) Note(p store.Partition, rows []store.Entry) {
 			continue
 		}
 		owner, _, _ := strings.Cut(e.Key.Sort, "/")
-		h.present.count(heatKey{e.Key.Family, strings.Clone(owner), p})
+		h.present.count(heatKey{e.Key.Family, owner, p})
 	}
 }
 

@@ -12,7 +12,7 @@ type Conditions struct {
 	// MinDelay and MaxDelay bound the delay of a message.
 	MinDelay, MaxDelay time.Duration
 	// Loss and Duplicate are the probabilities that a subscriber does not receive a
-	// gossip message, or receives it twice.
+	// gossip message, or receives it twice. Loss also applies to one-way messages.
 	Loss, Duplicate float64
 	// ReplyLoss is the probability that a call is executed and its connection is reset
 	// before the reply: the caller gets p2p.ErrLost. The value for the direction of the

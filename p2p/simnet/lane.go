@@ -66,7 +66,7 @@ func (n *Network) post(from *Node, a address, message []byte) error {
 		way = &lane{}
 		from.lanes[a] = way
 	}
-	if !n.link(from.id, a.to).severed.IsZero() {
+	if l := n.link(from.id, a.to); !l.severed.IsZero() || l.chance(l.Loss) {
 		return nil // queued, and never delivered
 	}
 	if way.pending >= maxQueued {

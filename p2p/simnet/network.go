@@ -42,7 +42,7 @@ type Options struct {
 	// MinDelay and MaxDelay bound the one-way delay of a message.
 	MinDelay, MaxDelay time.Duration
 	// Loss and Duplicate are the probabilities that a subscriber does not receive a
-	// gossip message, or receives it twice.
+	// gossip message, or receives it twice. Loss also applies to one-way messages.
 	Loss, Duplicate float64
 	// DetectAfter is how long a cut off, paused or crashed peer is still believed to be
 	// alive, by default 1 s. Its return is noticed at once.

@@ -40,6 +40,9 @@ type Config struct {
 	// Take processes the next changes, up to Chunk. After an error it gets them again.
 	Take func(ctx context.Context, changes []store.Change) error
 
+	// Families, if there are any, are those that Take cares about. It gets changes of others too,
+	// but up to a Beat later.
+	Families []store.Family
 	// Ready prepares for Take and Tend, which are not called while it fails. It is called
 	// before each read of the log.
 	Ready func(ctx context.Context) error
@@ -84,7 +87,7 @@ func (r *Reader) After() uint64 { return r.after }
 
 // Run processes changes until ctx ends, and then saves the cursor. It is called once.
 func (r *Reader) Run(ctx context.Context) {
-	appended, stop := r.cfg.Log.Appended()
+	appended, stop := r.cfg.Log.Appended(r.cfg.Families...)
 	defer stop()
 	looked := time.Time{}
 	for ctx.Err() == nil {
@@ -95,9 +98,9 @@ func (r *Reader) Run(ctx context.Context) {
 				more, err = r.next(ctx)
 				return err
 			})
-			if time.Since(looked) >= Beat {
+			if !beat().Equal(looked) {
 				ok = r.try(ctx, "read partitions", r.cfg.Tend) && r.try(ctx, "save its cursor", r.save) && ok
-				looked = time.Now()
+				looked = beat()
 			}
 		}
 		sleep(ctx, min(time.Duration(r.cfg.Idle)*time.Since(began), Beat))
@@ -108,6 +111,10 @@ func (r *Reader) Run(ctx context.Context) {
 	defer cancel()
 	r.try(last, "save its cursor", r.save)
 }
+
+// beat returns when the current Beat began. It is the same for all readers, so that an idle node
+// wakes once for them.
+func beat() time.Time { return time.Now().Truncate(Beat) }
 
 // begin reads the cursor, unless it has done so before.
 func (r *Reader) begin(ctx context.Context) error {
@@ -156,9 +163,9 @@ func (r *Reader) save(ctx context.Context) error {
 
 // rest waits for something to do.
 func (r *Reader) rest(ctx context.Context, appended <-chan struct{}, more, ok bool) {
-	wait := Beat
+	wait := time.Until(beat().Add(Beat))
 	if r.cfg.Due != nil && ctx.Err() == nil {
-		wait = min(r.cfg.Due(ctx), Beat)
+		wait = min(r.cfg.Due(ctx), wait)
 	}
 	if !ok {
 		sleep(ctx, Beat)

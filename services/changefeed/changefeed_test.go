@@ -62,7 +62,7 @@ func (l *fakeLog) Last() uint64 {
 	return l.last
 }
 
-func (l *fakeLog) Appended() (<-chan struct{}, func()) { return l.appended, func() {} }
+func (l *fakeLog) Appended(...store.Family) (<-chan struct{}, func()) { return l.appended, func() {} }
 func (l *fakeLog) Cursor(context.Context, string) (uint64, error) {
 	l.sync()
 	return l.cursor, l.failing

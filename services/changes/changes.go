@@ -49,7 +49,7 @@ type Store interface {
 	store.Copies
 	// Last and Appended are those of store.ChangeLog.
 	Last() uint64
-	Appended() (appended <-chan struct{}, stop func())
+	Appended(...store.Family) (appended <-chan struct{}, stop func())
 }
 
 // Rows is the part of store.Rows in which the places of groups are kept, and answered posts are found.

@@ -64,7 +64,8 @@ func NewKeeper(cfg KeeperConfig) *Keeper {
 func (k *Keeper) Run(ctx context.Context) {
 	changefeed.New(changefeed.Config{
 		Log: k.cfg.Log, Consumer: consumer, Name: "the care for files", Logger: k.cfg.Logger,
-		Chunk: readChunk, Take: k.take, Tend: k.tend,
+		Families: []store.Family{schema.FamilyBlockUse},
+		Chunk:    readChunk, Take: k.take, Tend: k.tend,
 	}).Run(ctx)
 }
 

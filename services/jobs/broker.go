@@ -83,7 +83,8 @@ func NewBroker(cfg BrokerConfig) *Broker {
 	b.metrics = newMetrics(cfg.Metrics, b)
 	b.log = changefeed.New(changefeed.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the job server", Logger: cfg.Logger,
-		Chunk: readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.nudged,
+		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule},
+		Chunk:    readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.nudged,
 	})
 	return b
 }

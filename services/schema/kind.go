@@ -27,6 +27,19 @@ func Kinds() iter.Seq2[store.Family, Kind] {
 // Rows.ScanIndex.
 func Indexed(f store.Family) bool { return kinds[f].Trait == indexed }
 
+// Stamp returns a number that grows with the time of the post in a key, for the rows that new
+// posts make most of, and 0 for others.
+func Stamp(k store.Key) (stamp uint64) {
+	const id, time = 26, 10 // characters
+	if len(k.Sort) < id || k.Family != FamilyPost && k.Family != FamilyAuthorPost && k.Family != FamilyHome && k.Family != FamilyTagged {
+		return 0
+	}
+	for _, c := range []byte(k.Sort[len(k.Sort)-id:][:time]) {
+		stamp = stamp<<6 | uint64(c-'0')%64
+	}
+	return stamp
+}
+
 // WriteVersion returns the version of the protocol replica/write that a row of a family
 // needs. Source rows must be written through an owner that knows the family, because the
 // coordinator derives their consequences. Any owner may hold derived rows: it keeps

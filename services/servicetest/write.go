@@ -163,7 +163,7 @@ func (s *Store) Last() uint64 {
 }
 
 // Appended implements store.ChangeLog.
-func (s *Store) Appended() (<-chan struct{}, func()) {
+func (s *Store) Appended(...store.Family) (<-chan struct{}, func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sub := make(chan struct{}, 1)

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	readChunk  = 1000                  // changes, or posts, read at once
-	pause      = 50 * time.Millisecond // to let changes gather
-	idleFactor = 5                     // pauses are this many times as long as the work: under load the counts lag
+	readChunk  = 1000                   // changes, or posts, read at once
+	pause      = 100 * time.Millisecond // to let changes gather
+	idleFactor = 2                      // pauses are this many times as long as the work: under load the counts lag
 )
 
 // Run counts until ctx ends. Posts changed before the cursor are read with their
@@ -29,7 +29,7 @@ func (c *Counter) Run(ctx context.Context) {
 
 // take counts the next changes of the log.
 func (c *Counter) take(ctx context.Context, changes []store.Change) error {
-	changed := map[store.Key]bool{}
+	changed := make([]store.Key, 0, len(changes))
 	for _, change := range changes {
 		for _, k := range change.Keys {
 			switch {
@@ -39,7 +39,7 @@ func (c *Counter) take(ctx context.Context, changes []store.Change) error {
 					return err
 				}
 			case c.cfg.Serves(change.Partition):
-				changed[k] = true
+				changed = append(changed, k)
 			default:
 				// This node may have a newer post than the owners that a read would ask.
 				// The partition is read again when it is served again.
@@ -47,7 +47,7 @@ func (c *Counter) take(ctx context.Context, changes []store.Change) error {
 			}
 		}
 	}
-	return c.refresh(ctx, slices.Collect(maps.Keys(changed)))
+	return c.refresh(ctx, changed)
 }
 
 // refresh counts posts in their current state.

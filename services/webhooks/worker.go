@@ -130,7 +130,8 @@ func (w *Worker) Run(ctx context.Context) {
 	defer w.sends.Wait()
 	changefeed.New(changefeed.Config{
 		Log: w.cfg.Log, Consumer: consumer, Name: "the delivery of webhooks", Logger: w.cfg.Logger,
-		Chunk: readChunk, Take: w.takeUp, Tend: w.tend, Due: w.startDue, Wake: w.nudged,
+		Families: []store.Family{schema.FamilyWebhook, schema.FamilyWebhookDelivery},
+		Chunk:    readChunk, Take: w.takeUp, Tend: w.tend, Due: w.startDue, Wake: w.nudged,
 	}).Run(ctx)
 }
 

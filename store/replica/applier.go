@@ -3,9 +3,9 @@ package replica
 import (
 	"context"
 	"errors"
+	"runtime"
 	"time"
 
-	"grapevine/crdt/causal"
 	"grapevine/store"
 )
 
@@ -75,10 +75,13 @@ func (s *Store) spawn(fn func()) {
 // runApplier is the only writer of rows. While one commit is synced, the next group of
 // work accumulates: the slower the disk, the larger the groups.
 func (s *Store) runApplier() {
-	for {
+	for size := 0; ; {
 		select {
 		case w := <-s.queue:
-			s.applyGroup(s.taken(w))
+			if size > 1 {
+				runtime.Gosched() // those who are ready to run may have more
+			}
+			size = s.applyGroup(s.taken(w))
 		case <-s.ctx.Done():
 			s.refuseQueued()
 			return
@@ -101,7 +104,7 @@ func (s *Store) refuseQueued() {
 	}
 }
 
-func (s *Store) applyGroup(first work) {
+func (s *Store) applyGroup(first work) (size int) {
 	group := []work{first}
 	err := s.transact(func(t *txn) error {
 		err := first.add(t)
@@ -124,6 +127,7 @@ func (s *Store) applyGroup(first work) {
 		s.conclude(group, err)
 	}
 	s.flushAcks()
+	return len(group)
 }
 
 // applyAlone commits one piece of work, in parts if necessary: small changes need a large
@@ -147,6 +151,7 @@ func (s *Store) transact(fn func(*txn) error) error {
 	var t *txn
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		t = s.newTxn(snapshot)
+		defer func() { t.snapshot = nil }() // t outlives it
 		return fn(t)
 	})
 	if err != nil {
@@ -233,13 +238,13 @@ func (s *Store) commit(t *txn) error {
 	} else if err := s.engine.Commit(ctx, &t.batch); err != nil {
 		return err
 	}
-	s.cfg.Invalidate(t.dirtyKeys())
+	s.cfg.Invalidate(t.stale)
 	s.settleTxn(t)
 	if n := len(t.changes); n > 0 {
 		s.tail.add(t.changes)
 		s.lastChange.Store(t.changes[n-1].Seq)
 		s.metrics.applied.Add(float64(n))
-		s.appended.raise()
+		s.appended.tell(t.changes)
 		s.applied.broadcast()
 	}
 	return nil
@@ -248,23 +253,8 @@ func (s *Store) commit(t *txn) error {
 // settleTxn updates the state in memory to that of a durable transaction.
 func (s *Store) settleTxn(t *txn) {
 	now := time.Now()
-	touched := map[store.Partition]bool{}
-	for p := range t.seen {
-		touched[p] = true
-	}
-	for p := range t.records {
-		touched[p] = true
-	}
-	for p := range t.grown {
-		touched[p] = true
-	}
-	nothing := causal.NewVector()
-	for p := range touched {
-		dots := t.seen[p].adding
-		if dots == nil {
-			dots = nothing
-		}
-		s.partitions[p].add(dots, t.records[p], *t.grow(p), now)
+	for p, of := range t.parts {
+		s.partitions[p].add(&of.adding, of.record, of.grown, now)
 	}
 	for _, then := range t.then {
 		then()

@@ -27,8 +27,8 @@ type job[T any] struct {
 	unjudged bool
 	// serial means that order is the same on all nodes and must be kept.
 	serial bool
-	// modest marks a read that demands nothing. If this node serves the partition, it is
-	// answered without weighing the owners.
+	// modest marks a read that demands nothing, or a write for which no client waits. If this
+	// node serves the partition, it does the job without weighing the owners.
 	modest bool
 }
 

@@ -91,7 +91,9 @@ func (s *Store) Changes(_ context.Context, after uint64, limit int) ([]store.Cha
 func (s *Store) Last() uint64 { return s.lastChange.Load() }
 
 // Appended implements store.ChangeLog.
-func (s *Store) Appended() (<-chan struct{}, func()) { return s.appended.subscribe() }
+func (s *Store) Appended(families ...store.Family) (<-chan struct{}, func()) {
+	return s.appended.subscribe(families)
+}
 
 // Cursor implements store.ChangeLog.
 func (s *Store) Cursor(_ context.Context, consumer string) (uint64, error) {

@@ -114,6 +114,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed,
+		Stamp:   func(k store.Key) uint64 { return uint64(len(k.Sort)) + uint64(k.Slot%4) },
 		WriteVersion: func(f store.Family) int {
 			if f == recent {
 				return 2

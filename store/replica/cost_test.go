@@ -146,3 +146,28 @@ func TestChurnLeavesNothingBehind(t *testing.T) {
 		t.Errorf("%d bytes after %d writes, %d in a fresh cluster", churned, rounds*rows, fresh)
 	}
 }
+
+func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReach(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		gossips := func() (does bool) {
+			for range 15 {
+				c.net.ResetTraffic()
+				c.write(c.t.Context(), id(0), put(key(1, "k"), "v"))
+				time.Sleep(time.Second)
+			}
+			for flow := range c.net.Traffic() {
+				does = does || strings.HasPrefix(flow.Protocol, "owners/")
+			}
+			return does
+		}
+		for name, harm := range map[string]func(a, b p2p.NodeID){"cut": c.net.Cut, "silent": c.net.Sever} {
+			if harm(id(0), id(2)); !gossips() {
+				t.Errorf("no gossip around a link that is %s", name)
+			}
+			if c.net.Heal(); gossips() || c.bytesTo(id(2), "replica/batch") == 0 || c.bytesTo(id(2), "replica/push") > 0 {
+				t.Errorf("after a link was %s: %v", name, c.net.Traffic())
+			}
+		}
+	})
+}

@@ -40,7 +40,7 @@ func FuzzDecodeBatch(f *testing.F) {
 
 func FuzzConsumeTouched(f *testing.F) {
 	d := someDelta()
-	f.Add(appendTouched(nil, d.touched()))
+	f.Add(appendTouched(nil, d.touched(nil)))
 	f.Fuzz(func(t *testing.T, logged []byte) {
 		rows, err := consumeTouched(logged)
 		if err != nil {
@@ -95,7 +95,7 @@ func FuzzReadPage(f *testing.F) {
 	page, err := cbor.Marshal(fetchReply{
 		Context: theirs.Append(nil),
 		Rows:    [][]byte{d.rows[0].Row.Append(appendKey(nil, d.rows[0].Key))},
-		Dots:    [][]byte{appendTouched(causal.AppendDot(nil, d.dot), d.touched())},
+		Dots:    [][]byte{appendTouched(causal.AppendDot(nil, d.dot), d.touched(nil))},
 	})
 	if err != nil {
 		f.Fatal(err)

@@ -37,12 +37,11 @@ type touched struct {
 	ended []causal.Dot
 }
 
-// touched returns the log entries for the delta's rows. The coordinator has made sure
+// touched appends the log entries for the delta's rows. The coordinator has made sure
 // that the keys are distinct.
-func (d *delta) touched() []touched {
-	rows := make([]touched, len(d.rows))
-	for i, e := range d.rows {
-		rows[i] = touched{e.Key, e.Row.Removed}
+func (d *delta) touched(rows []touched) []touched {
+	for _, e := range d.rows {
+		rows = append(rows, touched{e.Key, e.Row.Removed})
 	}
 	return rows
 }
@@ -59,31 +58,40 @@ func appendTouched(b []byte, rows []touched) []byte {
 	return b
 }
 
-func consumeTouched(b []byte) ([]touched, error) {
+func consumeTouched(b []byte) (rows []touched, err error) {
+	err = eachTouched(b, func(key []byte, ended []causal.Dot) {
+		k, _, _ := consumeKey(key) // it has been checked
+		rows = append(rows, touched{k, ended})
+	})
+	return rows, err
+}
+
+// eachTouched visits the rows of a log entry, whose keys it leaves encoded.
+func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot)) error {
 	count, b, err := consumeCount(b)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var rows []touched
 	for range count {
-		var r touched
-		if r.key, b, err = consumeKey(b); err != nil {
-			return nil, err
+		key := b
+		if _, b, err = cutKey(b); err != nil {
+			return err
 		}
-		var ended int
-		if ended, b, err = consumeCount(b); err != nil {
-			return nil, err
+		var n int
+		if n, b, err = consumeCount(b); err != nil {
+			return err
 		}
-		for range ended {
+		var ended []causal.Dot
+		for range n {
 			var d causal.Dot
 			if d, b, err = causal.ConsumeDot(b); err != nil {
-				return nil, err
+				return err
 			}
-			r.ended = append(r.ended, d)
+			ended = append(ended, d)
 		}
-		rows = append(rows, r)
+		visit(key, ended)
 	}
-	return rows, nil
+	return nil
 }
 
 // consumeDelta decodes a delta. It refuses what no coordinator sends: rows of several
@@ -99,7 +107,7 @@ func consumeDelta(b []byte, partitionOf func(store.Slot) store.Partition) (delta
 	if err != nil || count == 0 {
 		return d, nil, errMalformed
 	}
-	d.rows = make([]store.Entry, 0, min(count, 16))
+	d.rows = make([]store.Entry, 0, min(count, len(b)/32))
 	for i := range count {
 		var e store.Entry
 		if e.Key, b, err = consumeKey(b); err != nil {

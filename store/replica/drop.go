@@ -89,7 +89,7 @@ func (w *dropping) add(t *txn) error {
 	if r := t.identity.replica; ctx.applied.Max(r) > 0 {
 		rec.last = causal.Dot{Replica: r, Seq: max(ctx.applied.Max(r), lastOf(used.last, r))}
 	}
-	t.records[w.partition] = rec
+	t.part(w.partition).record = rec
 	t.then = append(t.then, func() {
 		p.vanish()
 		t.s.metrics.dropped.Inc()
@@ -138,12 +138,7 @@ func (w *sweeping) add(t *txn) error {
 		if err != nil {
 			return false, err
 		}
-		t.batch.Delete(bytes.Clone(key))
-		t.gone = append(t.gone, k)
-		t.rows[k] = new(staged) // later work in the transaction must not find it
-		if t.s.cfg.Indexed(k.Family) {
-			t.batch.Delete(indexKey(k.Family, k.Sort))
-		}
+		t.drop(k)
 		left--
 		return left > 0, nil
 	})
@@ -161,7 +156,7 @@ func (w *sweeping) add(t *txn) error {
 	if err == nil && left > 0 {
 		rec := newRecord()
 		rec.last = t.peek(w.partition).last
-		t.records[w.partition] = rec
+		t.part(w.partition).record = rec
 	}
 	return err
 }

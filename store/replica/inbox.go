@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"sync"
 	"time"
 
 	"grapevine/p2p"
@@ -16,6 +15,7 @@ const Wire = 3
 
 // The protocol names of this package.
 const (
+	protoBatch    = "replica/batch"    // one-way: batch
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
 	protoAck      = "replica/ack"      // one-way: numbers of durable batches
@@ -41,10 +41,15 @@ func writeProtocol(version int) string {
 	return fmt.Sprintf("%s/%d", protoWrite, version)
 }
 
-// receiveGossip applies a published batch. It blocks while the applier's queue is full,
-// so that gossip drops the excess instead of accumulating it here; a push or anti-entropy
+func (s *Store) handleBatch(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	s.receiveBatch(from, message)
+	return nil, nil
+}
+
+// receiveBatch applies a batch that was spread. It blocks while the applier's queue is full,
+// so that the excess is dropped on the way instead of accumulating here; a push or anti-entropy
 // delivers it later.
-func (s *Store) receiveGossip(from p2p.NodeID, message []byte) {
+func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
 	if s.guard.shuns(from, time.Now()) {
 		s.metrics.shunned.Inc()
 		return
@@ -67,13 +72,13 @@ func (s *Store) receiveGossip(from p2p.NodeID, message []byte) {
 	_ = s.submit(s.ctx, work)
 }
 
-// handlePush applies a batch that was sent directly. The reply, sent when the batch is
+// handlePush applies a batch that was sent again. The reply, sent when the batch is
 // durable, is the kind of the acknowledgement.
 func (s *Store) handlePush(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	return s.takeBatch(ctx, from, message, false)
 }
 
-// takeBatch applies a batch that was sent directly, as a hint if hint is set.
+// takeBatch applies a batch whose sender waits, as a hint if hint is set.
 func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, hint bool) ([]byte, error) {
 	b, err := decodeBatch(message, s.partitionOf)
 	if err != nil {
@@ -120,10 +125,6 @@ func ackKind(lags bool) byte {
 	return ackCopy
 }
 
-// maxAcks bounds the acknowledgements queued for one peer, in bytes. Further batches are
-// acknowledged when they are pushed.
-const maxAcks = 64 << 10
-
 // ackTo is the destination of acknowledgements of one kind.
 type ackTo struct {
 	peer p2p.NodeID
@@ -132,69 +133,21 @@ type ackTo struct {
 
 // acks collects the numbers of batches that have become durable here, to send them to
 // their coordinators in one message per commit.
-type acks struct {
-	mu      sync.Mutex
-	numbers map[ackTo][]byte // queued messages
-	sending map[ackTo]bool
+// Only the applier uses it.
+type acks map[ackTo][]byte
+
+func (a acks) add(to ackTo, number uint64) {
+	if a[to] == nil {
+		a[to] = append(make([]byte, 0, 32), ackKind(to.lags))
+	}
+	a[to] = binary.BigEndian.AppendUint64(a[to], number)
 }
 
-func (a *acks) add(to ackTo, number uint64) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.numbers == nil {
-		a.numbers, a.sending = map[ackTo][]byte{}, map[ackTo]bool{}
-	}
-	message := a.numbers[to]
-	if message == nil {
-		message = []byte{ackKind(to.lags)}
-	}
-	if len(message) < maxAcks {
-		a.numbers[to] = binary.BigEndian.AppendUint64(message, number)
-	}
-}
-
-// begin returns the destinations with queued acknowledgements and no active sender. The
-// caller must start a sender for each.
-func (a *acks) begin() []ackTo {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	var out []ackTo
-	for to := range a.numbers {
-		if !a.sending[to] {
-			a.sending[to] = true
-			out = append(out, to)
-		}
-	}
-	return out
-}
-
-// take returns the queued message, or nil to end the sender.
-func (a *acks) take(to ackTo) []byte {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	message := a.numbers[to]
-	delete(a.numbers, to)
-	if message == nil {
-		delete(a.sending, to)
-	}
-	return message
-}
-
-// flushAcks sends the queued acknowledgements in other goroutines, so that the applier
-// never blocks on it: a batch may arrive through other peers from a coordinator that this
-// node cannot reach, and that connection takes seconds to fail.
 func (s *Store) flushAcks() {
-	for _, to := range s.acks.begin() {
-		s.done.Go(func() { s.sendAcks(to) })
+	for to, message := range s.acks {
+		s.send(to.peer, letter{protocol: protoAck, message: message})
 	}
-}
-
-func (s *Store) sendAcks(to ackTo) {
-	for message := s.acks.take(to); message != nil; message = s.acks.take(to) {
-		if err := s.cfg.Transport.Send(s.ctx, to.peer, protoAck, message); err != nil {
-			s.log.Debug("acknowledgement not sent; the batch will be pushed", "peer", to.peer.Short(), "error", err)
-		}
-	}
+	clear(s.acks)
 }
 
 // handleAck processes a message with the kind of the acknowledgements and the numbers of
@@ -204,6 +157,7 @@ func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([
 		return nil, s.malformed(from, errMalformed)
 	}
 	now, lags := time.Now(), message[0] == ackLagging
+	s.couriers.heard(from, now)
 	for message = message[1:]; len(message) > 0; message = message[8:] {
 		s.outbox.acked(binary.BigEndian.Uint64(message), from, lags, now, s.alive)
 	}

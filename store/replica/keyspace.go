@@ -96,17 +96,23 @@ func keyBytes(ks []store.Key) (n int) {
 }
 
 func consumeKey(b []byte) (store.Key, []byte, error) {
-	if len(b) < 4 {
-		return store.Key{}, nil, errMalformed
+	sort, rest, err := cutKey(b)
+	if err != nil {
+		return store.Key{}, nil, err
 	}
-	k := store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2])}
+	return store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2]), Sort: string(sort)}, rest, nil
+}
+
+func cutKey(b []byte) (sort, rest []byte, err error) {
+	if len(b) < 4 {
+		return nil, nil, errMalformed
+	}
 	size, n := binary.Uvarint(b[3:])
 	if n <= 0 || size > store.MaxSort || size > uint64(len(b)-3-n) {
-		return store.Key{}, nil, errMalformed
+		return nil, nil, errMalformed
 	}
 	b = b[3+n:]
-	k.Sort = string(b[:size])
-	return k, b[size:], nil
+	return b[:size], b[size:], nil
 }
 
 func appendKeys(b []byte, ks []store.Key) []byte {

@@ -18,7 +18,7 @@ func (s *Store) loadPartitions(pl *placement) error {
 		partitions[i] = newPartition(s.started)
 	}
 	err := s.engine.View(func(snapshot store.Snapshot) error {
-		for _, load := range []func(store.Snapshot, *placement, []*partition) error{loadRecords, loadLog, loadRows} {
+		for _, load := range []func(store.Snapshot, *placement, []*partition) error{loadRecords, loadLog, s.loadRows} {
 			if err := load(snapshot, pl, partitions); err != nil {
 				return err
 			}
@@ -66,13 +66,17 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 	})
 }
 
-// loadRows counts the rows.
-func loadRows(snapshot store.Snapshot, pl *placement, partitions []*partition) error {
+// loadRows counts the rows, and finds their highest stamps.
+func (s *Store) loadRows(snapshot store.Snapshot, pl *placement, partitions []*partition) error {
+	s.young.horizon = make([]uint64, len(partitions))
 	return scanAll(snapshot, spaceData, func(key, value []byte) error {
-		if len(key) < 4 {
-			return errMalformed
+		k, err := parseDataKey(key)
+		if err != nil {
+			return err
 		}
-		p := partitions[pl.ring.PartitionOf(store.Slot(binary.BigEndian.Uint16(key[1:])))]
+		id := pl.ring.PartitionOf(k.Slot)
+		s.young.horizon[id] = max(s.young.horizon[id], s.cfg.Stamp(k))
+		p := partitions[id]
 		if p.rec.dropping {
 			return nil
 		}

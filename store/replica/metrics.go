@@ -28,7 +28,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	m := &metrics{
 		applied:    counter("applied_writes_total", "Writes applied on this node, whoever coordinated them."),
 		published:  counter("published_bytes_total", "Bytes of batches published to owners."),
-		pushed:     counter("pushed_batches_total", "Batches sent directly because no acknowledgement came in time."),
+		pushed:     counter("pushed_batches_total", "Batches sent again because no acknowledgement came in time."),
 		rounds:     counter("sync_rounds_total", "Rounds of anti-entropy begun by this node."),
 		fetched:    counter("fetched_writes_total", "Writes that anti-entropy brought here."),
 		malformed:  counter("malformed_messages_total", "Messages of peers refused because they could not be read."),

@@ -251,10 +251,9 @@ func (o *outbox) recheck() {
 }
 
 // waitWindow delays publishing while many bytes are unacknowledged, for a limited time,
-// since gossip silently drops messages when it is overloaded.
+// since full queues drop messages.
 func (o *outbox) waitWindow(ctx context.Context) {
-	deadline := time.NewTimer(windowWait)
-	defer deadline.Stop()
+	var deadline <-chan time.Time
 	for {
 		o.mu.Lock()
 		full, eased := o.bytes > window && o.recent(time.Now()) > window, o.eased
@@ -262,9 +261,12 @@ func (o *outbox) waitWindow(ctx context.Context) {
 		if !full {
 			return
 		}
+		if deadline == nil {
+			deadline = time.After(windowWait)
+		}
 		select {
 		case <-eased:
-		case <-deadline.C:
+		case <-deadline:
 			return
 		case <-ctx.Done():
 			return
@@ -272,7 +274,7 @@ func (o *outbox) waitWindow(ctx context.Context) {
 	}
 }
 
-// recent returns the bytes that gossip may still be delivering. The fastest owner
+// recent returns the bytes that may still be on their way. The fastest owner
 // determines the pace: a silent one must not delay the others, and gets pushes for what
 // it missed.
 func (o *outbox) recent(now time.Time) (bytes int) {
@@ -318,9 +320,7 @@ func (s *Store) runPublisher() {
 		case d := <-s.publishing:
 			s.outbox.waitWindow(s.ctx)
 			s.outbox.seal(d, time.Now())
-			if err := s.topics.publish(s.ctx, d.topic, d.message); err != nil && s.ctx.Err() == nil {
-				s.log.Debug("publish failed; the batch will be pushed", "error", err)
-			}
+			s.spread(d.topic, d.message)
 			s.metrics.published.Add(float64(len(d.message)))
 		case <-s.ctx.Done():
 			return

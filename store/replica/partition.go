@@ -289,16 +289,16 @@ func (p *partition) open(trusts int) {
 // seenBy is the causal context of a partition within an uncommitted transaction: the
 // applied dots and those that the transaction adds.
 type seenBy struct {
-	applied *causal.Vector // read without a lock: the applier is its only writer
-	adding  *causal.Vector
+	applied *causal.Vector
+	adding  causal.Vector
 }
 
 // Contains implements causal.Context.
-func (s seenBy) Contains(d causal.Dot) bool {
+func (s *seenBy) Contains(d causal.Dot) bool {
 	return s.applied.Contains(d) || s.adding.Contains(d)
 }
 
 // next returns the sequence number after a replica's last.
-func (s seenBy) next(r causal.Replica) uint64 {
+func (s *seenBy) next(r causal.Replica) uint64 {
 	return max(s.applied.Max(r), s.adding.Max(r)) + 1
 }

@@ -8,7 +8,7 @@ import (
 	"grapevine/p2p"
 )
 
-// runPusher sends batches directly to the peers that gossip did not reach in time. It
+// runPusher sends batches again to the peers that have not acknowledged them in time. It
 // sleeps while nothing is pending.
 func (s *Store) runPusher() {
 	var pushes sync.WaitGroup
@@ -61,6 +61,7 @@ func (s *Store) pushTo(peer p2p.NodeID, deliveries []*delivery) {
 		group.Go(func() error { return s.push(ctx, d, peer) })
 	}
 	if err := group.Wait(); err != nil {
+		s.couriers.failed(peer, time.Now())
 		s.log.Debug("push failed", "peer", peer.Short(), "error", err)
 	}
 }

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/p2p"
@@ -20,8 +21,19 @@ func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return rows[0], nil
 }
 
+// plainly reports whether a read is this node's own, of a partition that it serves. Such reads
+// are most, and tell the Router nothing. Whether it still serves must be checked afterwards.
+func (s *Store) plainly(ctx context.Context, p store.Partition) bool {
+	return store.RequestOf(ctx) == nil && s.serves(p)
+}
+
 // getAt reads keys of one partition at its best owner.
 func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([]crdt.Row, error) {
+	if s.plainly(ctx, p) {
+		if rows, err := s.getLocal(ks); err == nil && s.serves(p) {
+			return rows, nil
+		}
+	}
 	d := demandOf(ctx, p)
 	return job[[]crdt.Row]{
 		s: s, op: OpRead, partition: p, modest: d.none(),
@@ -64,6 +76,12 @@ type many[Q, A any] struct {
 // run reads locally if this node serves all the partitions, otherwise partition by
 // partition.
 func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
+	if !slices.ContainsFunc(qs, stale) {
+		if as, err := m.local(qs); err != nil || !slices.ContainsFunc(qs, stale) {
+			return as, err
+		}
+	}
 	byPartition := map[store.Partition][]int{}
 	here := true
 	for i, q := range qs {
@@ -115,6 +133,11 @@ func (m many[Q, A]) gather(ctx context.Context, qs []Q, byPartition map[store.Pa
 // Scan implements store.Rows.
 func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
 	p := s.partitionOf(r.Slot)
+	if s.plainly(ctx, p) {
+		if out, err := s.scanLocal(r); err == nil && s.serves(p) {
+			return out, nil
+		}
+	}
 	d := demandOf(ctx, p)
 	return job[[]store.Entry]{
 		s: s, op: OpScan, partition: p, modest: d.none(),

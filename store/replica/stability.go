@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"bytes"
+	"slices"
 	"time"
 
 	"grapevine/crdt/causal"
@@ -132,9 +132,8 @@ func (w *pruning) wait() error      { return <-w.done }
 
 // logEntry is one entry of the log of dots.
 type logEntry struct {
-	key  []byte
-	dot  causal.Dot
-	rows []touched
+	dot   causal.Dot
+	ended []causal.Dot
 }
 
 func (w *pruning) add(t *txn) error {
@@ -152,7 +151,7 @@ func (w *pruning) add(t *txn) error {
 	}
 	rec := t.record(w.partition)
 	for _, e := range moving {
-		t.batch.Delete(e.key)
+		t.batch.Delete(dotKey(w.partition, e.dot))
 		rec.base.Add(e.dot)
 	}
 	t.grow(w.partition).logged -= len(moving)
@@ -172,8 +171,8 @@ func (w *pruning) collect(t *txn) (entries []logEntry, err error) {
 				if failed = err; err != nil || dot.Seq > r.Last || len(entries) == pruneChunk {
 					return false
 				}
-				e := logEntry{key: bytes.Clone(key), dot: dot}
-				e.rows, failed = consumeTouched(value)
+				e := logEntry{dot: dot}
+				failed = eachTouched(value, func(_ []byte, ended []causal.Dot) { e.ended = append(e.ended, ended...) })
 				entries = append(entries, e)
 				return failed == nil
 			})
@@ -195,12 +194,7 @@ func closure(entries []logEntry, base *causal.Vector) []logEntry {
 		for _, e := range entries {
 			within.Add(e.dot)
 		}
-		var closed []logEntry
-		for _, e := range entries {
-			if e.endsWithin(within) {
-				closed = append(closed, e)
-			}
-		}
+		closed := slices.DeleteFunc(entries, func(e logEntry) bool { return !e.endsWithin(within) })
 		if len(closed) == len(entries) {
 			return closed
 		}
@@ -209,12 +203,5 @@ func closure(entries []logEntry, base *causal.Vector) []logEntry {
 }
 
 func (e *logEntry) endsWithin(v *causal.Vector) bool {
-	for _, r := range e.rows {
-		for _, d := range r.ended {
-			if !v.Contains(d) {
-				return false
-			}
-		}
-	}
-	return true
+	return !slices.ContainsFunc(e.ended, func(d causal.Dot) bool { return !v.Contains(d) })
 }

@@ -39,6 +39,9 @@ type Config struct {
 
 	// Indexed reports whether ScanIndex supports a family.
 	Indexed func(store.Family) bool
+	// Stamp returns a number that depends on a key alone and is mostly higher for newer rows, such
+	// as a time in the key, or 0. New rows that have one are written faster. Nil means 0 for all.
+	Stamp func(store.Key) uint64
 	// WriteVersion returns the version of the protocol replica/write with which a Put in a
 	// family is sent to its coordinator. A family that earlier builds do not know needs a
 	// later one, since nobody would derive its consequences there. Nil means 1 for all.
@@ -103,11 +106,14 @@ type Store struct {
 	submitting sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
 	lastChange atomic.Uint64
 	trimmed    atomic.Uint64
+	young      young
+	spare      *txn // the last, whose memory the next one takes
 	tail       tail
 	ages       ages
 	outbox     *outbox
 	publishing chan *delivery
 	acks       acks
+	couriers   couriers
 	topics     *topics
 	ringGossip p2p.Topic
 	doubts     doubts
@@ -122,7 +128,7 @@ type Store struct {
 	lastLocal   atomic.Int64 // time from the start to the last client write coordinated here
 	applied     broadcast    // dots were applied
 	covered     broadcast    // this node has caught up further with a peer
-	appended    signal       // the change log has grown
+	appended    readers      // the change log has grown
 	progress    signal       // some partitions have caught up
 	ringChanged signal
 
@@ -139,10 +145,11 @@ func Open(cfg Config) (*Store, error) {
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
 		known: make(chan struct{}), adopting: make(chan struct{}, 1), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
+		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]chan letter{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval},
 		kicks:  make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
 	}
-	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveGossip, joined: map[string]p2p.Topic{}}
+	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if err := s.loadIdentity(); err != nil {
 		return nil, err
@@ -173,6 +180,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.WriteVersion == nil {
 		c.WriteVersion = func(store.Family) int { return 1 }
+	}
+	if c.Stamp == nil {
+		c.Stamp = func(store.Key) uint64 { return 0 }
 	}
 	if c.Beside == nil {
 		c.Beside = nothing{}
@@ -205,6 +215,7 @@ func (s *Store) register() {
 	t := s.cfg.Transport
 	t.Handle(protoRing, s.guarded(s.handleRing))
 	t.Handle(protoAck, s.guarded(s.afterJoin(s.handleAck)))
+	t.Handle(protoBatch, s.afterJoin(s.handleBatch))
 	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
 	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
 	handle(s, protoSync, s.handleSync)

@@ -17,7 +17,7 @@ const (
 	helloWait   = time.Second            // for a digest; short, so that a peer that hangs delays no other
 	syncTimeout = 5 * time.Second        // for a request to a peer that has answered the digest
 	syncHurry   = 100 * time.Millisecond // between rounds while catching up
-	inFlight    = 100 * time.Millisecond // time for gossip to deliver the newest writes
+	inFlight    = 100 * time.Millisecond // time for the newest writes to arrive by themselves
 	fewMissing  = 4096                   // fewer missing dots are given that time
 	vectorChunk = 64                     // partitions per exchange of vectors
 )

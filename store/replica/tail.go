@@ -1,13 +1,14 @@
 package replica
 
 import (
+	"slices"
 	"sync"
 
 	"grapevine/store"
 )
 
 // tailKeys bounds the changes in the tail and their keys together.
-const tailKeys = 16 << 10
+const tailKeys = 32 << 10
 
 // tail has the newest changes of the log. All consumers that keep up share them, so that
 // none reads and decodes them from the engine.
@@ -38,4 +39,52 @@ func (t *tail) after(seq uint64, limit int) ([]store.Change, bool) {
 	rest := t.changes[min(seq+1-t.changes[0].Seq, uint64(len(t.changes))):]
 	n := min(limit, len(rest))
 	return rest[:n:n], true
+}
+
+// readers wakes those who wait for the change log.
+type readers struct {
+	mu  sync.Mutex
+	all []*reader
+}
+
+type reader struct {
+	wake     chan struct{}
+	families []store.Family // none means all
+	missed   int            // changes and keys since it was woken
+}
+
+func (rs *readers) subscribe(families []store.Family) (<-chan struct{}, func()) {
+	r := &reader{wake: make(chan struct{}, 1), families: families}
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.all = append(rs.all, r)
+	return r.wake, func() {
+		rs.mu.Lock()
+		defer rs.mu.Unlock()
+		rs.all = slices.DeleteFunc(rs.all, func(other *reader) bool { return other == r })
+	}
+}
+
+// tell wakes the readers whom changes concern, and the others before they lose the tail.
+func (rs *readers) tell(changes []store.Change) {
+	var changed [256]bool
+	size := 0
+	for _, c := range changes {
+		size += 1 + len(c.Keys)
+		for _, k := range c.Keys {
+			changed[k.Family] = true
+		}
+	}
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	for _, r := range rs.all {
+		concerned := len(r.families) == 0 || slices.ContainsFunc(r.families, func(f store.Family) bool { return changed[f] })
+		if r.missed += size; concerned || r.missed >= tailKeys/4 {
+			r.missed = 0
+			select {
+			case r.wake <- struct{}{}:
+			default:
+			}
+		}
+	}
 }

@@ -32,3 +32,20 @@ func TestTheTailAnswersWithoutAGapOrNotAtAll(t *testing.T) {
 		t.Error("a change beyond the bound is kept, or passed over")
 	}
 }
+
+func TestAReaderIsWokenForItsFamiliesAndBeforeItLosesTheTail(t *testing.T) {
+	t.Parallel()
+	var rs readers
+	all, _ := rs.subscribe(nil)
+	some, _ := rs.subscribe([]store.Family{7, 8})
+	rs.tell([]store.Change{{Keys: []store.Key{{Family: 1}}}})
+	if len(all) != 1 || len(some) != 0 {
+		t.Errorf("signals of another family: %d for the reader of all, %d for the other", len(all), len(some))
+	}
+	for _, keys := range [][]store.Key{{{Family: 1}, {Family: 8}}, make([]store.Key, tailKeys/2)} {
+		if rs.tell([]store.Change{{Keys: keys}}); len(some) == 0 {
+			t.Fatalf("not woken by %d keys", len(keys))
+		}
+		<-some
+	}
+}

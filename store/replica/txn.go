@@ -19,12 +19,14 @@ type txn struct {
 	s        *Store
 	snapshot store.Snapshot
 	rows     map[store.Key]*staged
-	seen     map[store.Partition]seenBy
-	records  map[store.Partition]*record // modified copies
-	grown    map[store.Partition]*tally
+	slab     []staged // where most of rows lie
+	dirty    []*staged
+	parts    map[store.Partition]*part
 	batch    store.Batch
+	bytes    []byte // where most keys and values of batch lie
 	changes  []store.Change
-	gone     []store.Key // deleted without being read
+	stale    []store.Key // of the rows that are changed or deleted
+	touched  []touched   // by the last delta
 	staged   int         // estimated bytes of staged rows
 	clock    hlc.Timestamp
 	identity identity
@@ -33,6 +35,8 @@ type txn struct {
 
 // staged is a row that the transaction has read and possibly changed.
 type staged struct {
+	key     store.Key
+	trace   trace
 	row     crdt.Row
 	size    int  // of the entry in the engine, 0 if there is none
 	existed bool // it was visible to readers before
@@ -40,68 +44,113 @@ type staged struct {
 	dirty   bool
 }
 
+// part is what the transaction changes of a partition.
+type part struct {
+	seenBy
+	record *record // a modified copy, or nil
+	grown  tally
+}
+
+// fewRows is the size of a map of rows that is cleared quickly.
+const fewRows = 256
+
+// newTxn begins a transaction in the memory of the last.
 func (s *Store) newTxn(snapshot store.Snapshot) *txn {
-	return &txn{
-		s: s, snapshot: snapshot, identity: s.identity.now(),
-		rows: map[store.Key]*staged{}, seen: map[store.Partition]seenBy{},
-		records: map[store.Partition]*record{}, grown: map[store.Partition]*tally{},
+	t := s.spare
+	if t == nil || faulty(ackBeforeFsync) {
+		t = &txn{rows: map[store.Key]*staged{}, parts: map[store.Partition]*part{}}
+		s.spare = t
 	}
+	if cap(t.slab) > max(fewRows, 16*len(t.rows)) { // clear would go through all that the map has ever needed
+		for i := range t.slab {
+			delete(t.rows, t.slab[i].key)
+		}
+	}
+	clear(t.rows)
+	clear(t.parts)
+	clear(t.slab)
+	*t = txn{
+		s: s, snapshot: snapshot, identity: s.identity.now(), rows: t.rows, parts: t.parts, slab: t.slab[:0], dirty: t.dirty[:0],
+		batch: store.Batch{Ops: t.batch.Ops[:0]}, bytes: t.bytes[:0], changes: t.changes[:0], stale: t.stale[:0], touched: t.touched,
+	}
+	return t
+}
+
+// keep returns what was appended to t.bytes.
+func (t *txn) keep(appended []byte) []byte {
+	from := len(t.bytes)
+	t.bytes = appended
+	return slices.Clip(appended[from:])
 }
 
 // size estimates the engine batch that the transaction will need.
 func (t *txn) size() int { return t.batch.Size() + t.staged }
 
-func (t *txn) context(p store.Partition) seenBy {
-	c, ok := t.seen[p]
-	if !ok {
-		c = seenBy{applied: t.s.partitions[p].vector, adding: causal.NewVector()}
-		t.seen[p] = c
+func (t *txn) part(p store.Partition) *part {
+	of := t.parts[p]
+	if of == nil {
+		of = new(part)
+		of.applied, t.parts[p] = t.s.partitions[p].vector, of
 	}
-	return c
+	return of
 }
+
+func (t *txn) context(p store.Partition) *seenBy { return &t.part(p).seenBy }
 
 // record returns a copy of the partition's record for modification.
 func (t *txn) record(p store.Partition) *record {
-	r := t.records[p]
-	if r == nil {
-		r = t.s.partitions[p].record().clone()
-		t.records[p] = r
+	of := t.part(p)
+	if of.record == nil {
+		of.record = t.s.partitions[p].rec.clone()
 	}
-	return r
+	return of.record
 }
 
-// peek returns the partition's record for reading.
+// peek returns the partition's record for reading. Only the applier replaces it.
 func (t *txn) peek(p store.Partition) *record {
-	if r := t.records[p]; r != nil {
-		return r
+	if of := t.parts[p]; of != nil && of.record != nil {
+		return of.record
 	}
-	return t.s.partitions[p].record()
+	return t.s.partitions[p].rec
 }
 
 // stores reports whether writes of the partition are kept here.
 func (t *txn) stores(p store.Partition) bool { return t.s.stores(p) && !t.peek(p).dropping }
 
 // grow returns the change of the partition's tally, for modification.
-func (t *txn) grow(p store.Partition) *tally {
-	g := t.grown[p]
-	if g == nil {
-		g = new(tally)
-		t.grown[p] = g
-	}
-	return g
-}
+func (t *txn) grow(p store.Partition) *tally { return &t.part(p).grown }
 
-func (t *txn) read(k store.Key) (*staged, error) {
+func (t *txn) read(k store.Key) (r *staged, err error) {
 	if r, ok := t.rows[k]; ok {
 		return r, nil
 	}
-	row, size, err := readRow(t.snapshot, k)
-	if err != nil {
-		return nil, err
+	r = t.stage(k)
+	if !t.s.young.lacks(t.s.partitionOf(k.Slot), r.trace) {
+		r.row, r.size, err = readRow(t.snapshot, k)
+		r.existed, r.marked = r.row.Exists(), len(r.row.Removed) > 0
 	}
-	r := &staged{row: row, size: size, existed: row.Exists(), marked: len(row.Removed) > 0}
+	return r, err
+}
+
+// stage enters a row as absent.
+func (t *txn) stage(k store.Key) *staged {
+	t.slab = append(t.slab, staged{key: k, trace: t.s.traceOf(k)})
+	r := &t.slab[len(t.slab)-1]
 	t.rows[k] = r
-	return r, nil
+	return r
+}
+
+// drop deletes a row without reading it. Later work in the transaction does not find it.
+func (t *txn) drop(k store.Key) {
+	if r := t.rows[k]; r != nil {
+		r.dirty = false
+	}
+	t.stage(k)
+	t.stale = append(t.stale, k)
+	t.batch.Delete(dataKey(k))
+	if t.s.cfg.Indexed(k.Family) {
+		t.batch.Delete(indexKey(k.Family, k.Sort))
+	}
 }
 
 // readRow reads a row as it is stored, visible or not, and the size of its entry, 0 if
@@ -127,6 +176,7 @@ func (t *txn) merge(k store.Key, mine causal.Context, remote crdt.Row, theirs ca
 	}
 	if !r.dirty {
 		t.staged += valueBytes(r.row) // the whole row is written, however small the change
+		t.dirty, t.stale = append(t.dirty, r), append(t.stale, k)
 	}
 	ended := t.peek(t.s.partitionOf(k.Slot)).snapshot.withEnded(k, r.row, remote)
 	r.row = crdt.Merge(ended, mine, remote, theirs)
@@ -168,7 +218,7 @@ func (t *txn) coordinate(l *localWrite) (delta, error) {
 			return delta{}, store.ErrNotFound
 		}
 	}
-	d := delta{partition: p, dot: t.nextDot(p), time: t.s.clock.Now()}
+	d := delta{partition: p, dot: t.nextDot(p), time: t.s.clock.Now(), rows: make([]store.Entry, 0, len(w.Mutations))}
 	for _, m := range w.Mutations {
 		if change := t.change(m, d.dot, d.time); !change.IsZero() {
 			d.rows = append(d.rows, store.Entry{Key: m.Key, Row: change})
@@ -252,7 +302,8 @@ func (t *txn) apply(d *delta) error {
 			return err
 		}
 	}
-	t.enter(d.partition, d.dot, d.touched())
+	t.touched = d.touched(t.touched[:0])
+	t.enter(d.partition, d.dot, t.touched)
 	return nil
 }
 
@@ -290,8 +341,8 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 	for i, r := range rows {
 		keys[i] = r.key
 	}
-	t.seen[p].adding.Add(d)
-	t.batch.Put(dotKey(p, d), appendTouched(make([]byte, 0, keyBytes(keys)), rows))
+	t.context(p).adding.Add(d)
+	t.batch.Put(dotKey(p, d), t.keep(appendTouched(t.bytes, rows)))
 	t.grow(p).logged++
 	t.changes = append(t.changes, store.Change{Partition: p, Dot: d, Keys: keys})
 }
@@ -299,10 +350,9 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 // finish adds the operations for all staged rows to the batch. Changes are numbered from
 // after+1.
 func (t *txn) finish(after uint64) {
-	t.batch.Ops = slices.Grow(t.batch.Ops, len(t.rows)+len(t.changes)+2)
-	for k, r := range t.rows {
+	for _, r := range t.dirty {
 		if r.dirty {
-			t.put(k, r)
+			t.put(r.key, r)
 		}
 	}
 	if len(t.changes) > 0 {
@@ -310,10 +360,12 @@ func (t *txn) finish(after uint64) {
 			after++
 			t.changes[i].Seq = after
 		}
-		t.batch.Put(changeKey(after), appendChanges(nil, t.changes))
+		t.batch.Put(changeKey(after), t.keep(appendChanges(t.bytes, t.changes)))
 	}
-	for p, rec := range t.records {
-		t.batch.Put(recordKey(p), rec.encode())
+	for p, of := range t.parts {
+		if of.record != nil {
+			t.batch.Put(recordKey(p), of.record.encode())
+		}
 	}
 	if t.clock > 0 {
 		t.batch.Put(metaKey(metaClock), binary.BigEndian.AppendUint64(nil, uint64(t.clock)))
@@ -322,12 +374,14 @@ func (t *txn) finish(after uint64) {
 
 func (t *txn) put(k store.Key, r *staged) {
 	p := t.s.partitionOf(k.Slot)
-	grown := t.grow(p)
-	r.row = r.row.Settle(t.context(p))
+	of := t.part(p)
+	grown := &of.grown
+	r.row = r.row.Settle(&of.seenBy)
 	size := 0
-	switch key := dataKey(k); {
+	switch key := t.keep(append(dataPrefix(t.bytes, k.Slot, k.Family), k.Sort...)); {
 	case !r.row.IsZero():
-		value := r.row.Append(make([]byte, 0, valueBytes(r.row)+32*(len(r.row.Births)+len(r.row.Fields))))
+		t.s.young.add(p, r.trace)
+		value := t.keep(r.row.Append(t.bytes))
 		size = len(key) + len(value)
 		t.batch.Put(key, value)
 	case r.size > 0:
@@ -350,15 +404,4 @@ func one(b bool) int {
 		return 1
 	}
 	return 0
-}
-
-// dirtyKeys returns the keys of the changed and deleted rows.
-func (t *txn) dirtyKeys() []store.Key {
-	keys := make([]store.Key, 0, len(t.rows)+len(t.gone))
-	for k, r := range t.rows {
-		if r.dirty {
-			keys = append(keys, k)
-		}
-	}
-	return append(keys, t.gone...)
 }

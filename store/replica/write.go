@@ -39,7 +39,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if request != nil {
 		durability = request.Durability
 	}
-	order := s.orderFor(OpWrite, p)
+	var order []p2p.NodeID
 	if w.Serial {
 		order = s.serialOrder(p)
 	}
@@ -49,6 +49,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		receipt, err = job[store.Receipt]{
 			s: s, op: OpWrite, partition: p, order: order,
 			serial:   w.Serial,
+			modest:   request == nil && !w.Serial,
 			unjudged: durability != store.Default, // the time until there are enough copies says little about the coordinator
 			local: func(ctx context.Context) (store.Receipt, error) {
 				return s.writeHere(ctx, p, w, size, d, durability)

@@ -1,0 +1,132 @@
+package replica
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"grapevine/p2p"
+)
+
+const (
+	// courierQueue bounds the messages that wait for a peer. What is dropped is pushed later.
+	courierQueue = 128
+	// courierRest is how long a courier has nothing to send, at least, before it ends.
+	courierRest = time.Minute
+	// detourTime is how long batches for a peer go by gossip after a failure, at least.
+	detourTime = 10 * time.Second
+)
+
+// couriers send batches and acknowledgements, each to one peer, so that neither the applier nor
+// another peer waits for a connection that takes seconds to fail.
+type couriers struct {
+	mu      sync.Mutex
+	queues  map[p2p.NodeID]chan letter
+	detours map[p2p.NodeID]time.Time // since when
+}
+
+type letter struct {
+	protocol string
+	message  []byte
+	of       *ownerSet // of a batch
+}
+
+// send queues a letter, unless too many wait. Close must be waiting for the caller.
+func (s *Store) send(to p2p.NodeID, l letter) {
+	c := &s.couriers
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	queue := c.queues[to]
+	if queue == nil {
+		queue = make(chan letter, courierQueue)
+		c.queues[to] = queue
+		s.done.Go(func() { s.runCourier(to, queue) })
+	}
+	select {
+	case queue <- l:
+	default:
+	}
+}
+
+func (s *Store) runCourier(to p2p.NodeID, queue <-chan letter) {
+	rest := time.NewTicker(courierRest)
+	defer rest.Stop()
+	for busy := true; ; {
+		select {
+		case l := <-queue:
+			busy = true
+			s.carry(to, l)
+		case <-rest.C:
+			if !busy && s.couriers.retire(to) {
+				return
+			}
+			busy = false
+		case <-s.ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *Store) carry(to p2p.NodeID, l letter) {
+	if l.of == nil || !s.couriers.avoid(to) {
+		err := s.cfg.Transport.Send(s.ctx, to, l.protocol, l.message)
+		if err == nil {
+			return
+		}
+		s.log.Debug("a message was not sent", "protocol", l.protocol, "peer", to.Short(), "error", err)
+		s.couriers.failed(to, time.Now())
+	}
+	if l.of != nil {
+		s.gossip(l.of, l.message)
+	}
+}
+
+func (c *couriers) retire(to p2p.NodeID) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.queues[to]) > 0 {
+		return false
+	}
+	delete(c.queues, to)
+	return true
+}
+
+// spread sends a batch to each of its other owners. If one of them is hard to reach, or runs a
+// build that takes none so, it goes by gossip, which costs more and finds a way around.
+func (s *Store) spread(set *ownerSet, message []byte) {
+	if slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.couriers.avoid(peer) || !s.alive(peer) }) {
+		s.gossip(set, message)
+		return
+	}
+	for _, peer := range set.peers {
+		s.send(peer, letter{protoBatch, message, set})
+	}
+}
+
+func (s *Store) gossip(set *ownerSet, message []byte) {
+	if err := s.topics.publish(s.ctx, set, message); err != nil && s.ctx.Err() == nil {
+		s.log.Debug("publish failed; the batch will be pushed", "error", err)
+	}
+}
+
+func (c *couriers) avoid(peer p2p.NodeID) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, avoided := c.detours[peer]
+	return avoided
+}
+
+func (c *couriers) failed(peer p2p.NodeID, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.detours[peer] = now
+}
+
+// heard notes that a peer has reached this node.
+func (c *couriers) heard(peer p2p.NodeID, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if since, avoided := c.detours[peer]; avoided && now.Sub(since) >= detourTime {
+		delete(c.detours, peer)
+	}
+}
