@@ -119,10 +119,10 @@ type Worker struct {
 	out     *outbox
 	hooks   operators
 	metrics *metrics
-	slots   chan struct{}  // one per partition worked on
-	lanes   sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
-	nudged  chan struct{}  // signals that a change is done: there is room, and something to announce
-	unsaved bool           // the cursor could not be saved last time
+	slots   chan struct{} // one per partition worked on
+	lanes   *crew         // goroutines of lanes and of the review, which Run waits for
+	nudged  chan struct{} // signals that a change is done: there is room, and something to announce
+	unsaved bool          // the cursor could not be saved last time
 
 	mu       sync.Mutex
 	backlog  *backlog
@@ -130,6 +130,7 @@ type Worker struct {
 	waiting  map[store.Partition]*watch
 	resting  []*item      // of deleted posts to be buried, by due time
 	finished []store.Seen // to be announced
+	ripe     int          // how many of them were there at the last beat
 }
 
 // New returns a worker. Run starts it.
@@ -139,6 +140,7 @@ func New(cfg Config) *Worker {
 		cfg:     cfg,
 		slots:   make(chan struct{}, cfg.InFlight),
 		nudged:  make(chan struct{}, 1),
+		lanes:   newCrew(),
 		backlog: newBacklog(),
 		queues:  map[laneID]*lane{},
 		waiting: map[store.Partition]*watch{},
@@ -169,6 +171,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	w.loop(ctx, appended, w.save(ctx, noCursor))
 	w.lanes.Wait()
 	w.out.wait()
+	w.ripe = len(w.finished)
 	w.announce()
 	// The cursor is saved even though ctx has ended.
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveEvery)
@@ -268,11 +271,13 @@ func (w *Worker) save(ctx context.Context, saved uint64) uint64 {
 	return at
 }
 
-// announce tells the other owners which changes were done since the last call.
+// announce tells the other owners which changes were done before the last call. Later ones may
+// not have reached them yet, and their announcement would not count.
 func (w *Worker) announce() {
 	w.mu.Lock()
-	done := w.finished
-	w.finished = nil
+	done := w.finished[:w.ripe:w.ripe]
+	w.finished = w.finished[w.ripe:]
+	w.ripe = len(w.finished)
 	w.mu.Unlock()
 	if len(done) > 0 {
 		w.cfg.Announce(done)

@@ -21,7 +21,10 @@ type laneID struct {
 }
 
 // lane is a queue of items with a running goroutine.
-type lane struct{ queue []*item }
+type lane struct {
+	id    laneID
+	queue []*item
+}
 
 // watch holds the items of a partition that another node, the leader, should process.
 type watch struct {
@@ -168,17 +171,17 @@ func (w *Worker) enqueue(ctx context.Context, it *item) {
 	id := laneID{it.seen.Partition, slices.ContainsFunc(it.keys, departs)}
 	l := w.queues[id]
 	if l == nil {
-		l = &lane{}
+		l = &lane{id: id}
 		w.queues[id] = l
-		w.lanes.Go(func() { w.runLane(ctx, id, l) })
+		w.lanes.run(ctx, func() { w.runLane(ctx, l) })
 	}
 	l.queue = append(l.queue, it)
 }
 
 // runLane processes the items of a lane until there are none or ctx ends.
-func (w *Worker) runLane(ctx context.Context, id laneID, l *lane) {
+func (w *Worker) runLane(ctx context.Context, l *lane) {
 	for {
-		items := w.take(id, l)
+		items := w.take(l)
 		if len(items) == 0 || !w.settle(ctx, items) {
 			return
 		}
@@ -188,7 +191,7 @@ func (w *Worker) runLane(ctx context.Context, id laneID, l *lane) {
 
 // take returns the next items of a lane, without those that another node has done
 // meanwhile. If there are none, it ends the lane.
-func (w *Worker) take(id laneID, l *lane) []*item {
+func (w *Worker) take(l *lane) []*item {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var items []*item
@@ -205,7 +208,7 @@ func (w *Worker) take(id laneID, l *lane) []*item {
 	}
 	l.queue = l.queue[n:]
 	if len(items) == 0 {
-		delete(w.queues, id)
+		delete(w.queues, l.id)
 	}
 	return items
 }

@@ -47,6 +47,9 @@ func newOutbox(cfg Config, m *metrics) *outbox {
 // send writes mutations and returns when all have their durable copies, or an error if
 // some may not. The outbox keeps the slice.
 func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
+	if len(ms) == 0 {
+		return nil
+	}
 	parcels := o.split(ms)
 	results := make(chan error, len(parcels)) // buffered, so that no sender blocks
 	o.mu.Lock()
@@ -154,8 +157,11 @@ func merge(parcels []*parcel) []store.Mutation {
 	if len(parcels) == 1 && len(parcels[0].mutations) == 1 {
 		return parcels[0].mutations
 	}
-	var ms []store.Mutation
-	at := map[store.Key]int{}
+	n := 0
+	for _, p := range parcels {
+		n += len(p.mutations)
+	}
+	ms, at := make([]store.Mutation, 0, n), make(map[store.Key]int, n)
 	for _, p := range parcels {
 		for _, m := range p.mutations {
 			if i, again := at[m.Key]; again {

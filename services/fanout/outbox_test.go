@@ -180,7 +180,7 @@ func TestALaneTakesAFewRowsAtOnceAndNothingThatIsDone(t *testing.T) {
 	var got [][]uint64
 	for {
 		var seqs []uint64
-		for _, it := range w.take(laneID{}, l) {
+		for _, it := range w.take(l) {
 			seqs = append(seqs, it.seq)
 		}
 		if seqs == nil {

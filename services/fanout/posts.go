@@ -17,7 +17,7 @@ import (
 // replies to, or removes it from there if listed is false.
 func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, listed bool) error {
 	links, err := schema.DecodeLinks(row)
-	if err != nil {
+	if err != nil || len(links.Tags)+len(links.Mentions)+len(links.ReplyTo) == 0 {
 		return err
 	}
 	audience, err := schema.DecodeAudience(row)
