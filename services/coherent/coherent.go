@@ -68,7 +68,9 @@ func (c *Cache[V]) Drop(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drops++
-	c.values.Invalidate(key)
+	if _, held := c.values.GetEntryQuietly(key); held { // most are not, and this is much cheaper
+		c.values.Invalidate(key)
+	}
 }
 
 // Figures are the statistics of a cache since it was made, and its current size.

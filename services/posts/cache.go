@@ -29,7 +29,7 @@ func weigh(_ string, v *view) uint32 {
 }
 
 // Invalidate is a store.Invalidator: it must be called for every change applied on this
-// node.
+// node, and after the caches of Users and Relations have been invalidated.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
 		owner, _, _ := schema.Split(k)
@@ -48,9 +48,10 @@ func (s *Service) Invalidate(keys []store.Key) {
 			s.marksOf.Drop(owner)
 		}
 	}
+	s.clock.note(keys)
 }
 
 // Caches returns the service's caches by their names in metrics.
 func (s *Service) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results}
+	return map[string]coherent.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results, "encoded_pages": s.pages}
 }

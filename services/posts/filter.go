@@ -37,8 +37,11 @@ func (s *Service) Filter(ctx context.Context, f social.PostFilter) (social.PostF
 }
 
 // Select is like Encoded, but omits posts that do not match f, which must come from
-// Filter. The caller applies f's times.
+// Filter. The caller applies f's times, and modifies neither ids nor the result.
 func (s *Service) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
+	if f == (social.PostFilter{Followed: true, Unmuted: true}) && !viewer.Anonymous() {
+		return s.home(ctx, viewer, ids, f)
+	}
 	raw, _, err := s.Fresh(ctx, viewer, ids, f)
 	return raw, err
 }

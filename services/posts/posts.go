@@ -43,7 +43,7 @@ type Config struct {
 	// session there. If so, a cache entry that Invalidate has not dropped is valid. It is
 	// called for every post of a page. Nil means never; then nothing is cached.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// CacheBytes bounds the cache of encoded posts. 0 means 32 MiB. The caches of counts
+	// CacheBytes bounds the cache of encoded posts. 0 means 32 MiB. The caches of pages, of counts
 	// and of viewers' likes and reposts get a quarter of it each, those of accounts and polls an eighth.
 	CacheBytes uint64
 }
@@ -62,6 +62,8 @@ type Service struct {
 	marksOf   *coherent.Cache[marked]
 	known     *coherent.Cache[account]
 	results   *coherent.Cache[result]
+	pages     *coherent.Cache[page]
+	clock     *clock
 }
 
 const defaultCache = 32 << 20
@@ -77,13 +79,14 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, current: cfg.Current}
-	var errs [5]error
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, current: cfg.Current, clock: new(clock)}
+	var errs [6]error
 	s.cache, errs[0] = coherent.New(cfg.CacheBytes, weigh)
 	s.tallies, errs[1] = coherent.New(cfg.CacheBytes/4, weighCount)
 	s.marksOf, errs[2] = coherent.New(cfg.CacheBytes/4, weighMarked)
 	s.known, errs[3] = coherent.New(cfg.CacheBytes/8, weighAccount)
 	s.results, errs[4] = coherent.New(cfg.CacheBytes/8, weighResult)
+	s.pages, errs[5] = coherent.New(cfg.CacheBytes/4, weighPage)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("make caches of posts: %w", err)
 	}

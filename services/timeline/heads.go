@@ -82,11 +82,13 @@ func newCaches(bytes uint64) (c caches, err error) {
 // Invalidate implements store.Invalidator. It must be called for every change applied on
 // this node.
 func (s *Service) Invalidate(keys []store.Key) {
+	var last store.Key // the entries of a home come one after another
 	for _, k := range keys {
 		owner, _, ok := schema.Split(k)
-		if !ok {
+		if k.Sort = owner; !ok || k == last {
 			continue
 		}
+		last = k
 		switch k.Family {
 		case schema.FamilyHome:
 			s.caches.homes.Drop(owner)

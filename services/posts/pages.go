@@ -1,0 +1,106 @@
+package posts
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"sync/atomic"
+
+	"grapevine/services/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// page is the posts of their home that a viewer asked for last. Apps ask for the same ones again
+// and again; from the second time on, they are kept encoded.
+type page struct {
+	ids   []string
+	raw   []json.RawMessage // nil if they are not kept
+	slots []store.Slot      // of all rows on which raw depends
+	made  uint64            // by the clock, before any of them was read
+}
+
+func weighPage(_ string, p page) uint32 {
+	size := viewOverhead + moreSize*len(p.ids)
+	for _, raw := range p.raw {
+		size += len(raw)
+	}
+	return uint32(size)
+}
+
+// clock counts changes, and knows the last of each slot.
+type clock struct {
+	now     atomic.Uint64
+	changed [store.Slots]atomic.Uint64
+}
+
+// note must follow the invalidation of all caches from which pages are made.
+func (c *clock) note(keys []store.Key) {
+	now := c.now.Add(1)
+	for _, k := range keys {
+		if k.Family != schema.FamilyHome && k.Family != schema.FamilyNotification { // many, and shown by no post
+			c.changed[k.Slot].Store(now)
+		}
+	}
+}
+
+// holds reports whether nothing has changed on which a page depends.
+func (s *Service) holds(ctx context.Context, p page) bool {
+	return !slices.ContainsFunc(p.slots, func(slot store.Slot) bool {
+		return !s.current(ctx, slot) || s.clock.changed[slot].Load() > p.made
+	})
+}
+
+// home is Select for a home timeline without further filters.
+func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
+	drops := s.pages.Drops(viewer.User)
+	last, _ := s.pages.Get(viewer.User)
+	again := slices.Equal(last.ids, ids)
+	if again && last.raw != nil && s.holds(ctx, last) {
+		return last.raw, nil
+	}
+	p := page{ids: ids, made: s.clock.now.Load(), slots: []store.Slot{schema.User(viewer.User).Slot}}
+	keep := again && s.depend(ctx, &p, ids, referenceDepth)
+	raw, _, err := s.Fresh(ctx, viewer, ids, f)
+	if keep && err == nil && s.holds(ctx, p) {
+		slices.Sort(p.slots)
+		p.raw, p.slots = raw, slices.Compact(p.slots)
+	}
+	s.pages.Put(viewer.User, p, drops)
+	return raw, err
+}
+
+// referenceDepth leads from a repost to its original, and on to what that answers or quotes.
+const referenceDepth = 2
+
+// depend adds the slots of posts, hidden or not, and of whom and what they refer to. It reports
+// whether this node is told of all that changes them: polls and large counts change with time.
+func (s *Service) depend(ctx context.Context, p *page, ids []string, depth int) bool {
+	for _, id := range ids {
+		p.slots = append(p.slots, schema.Post(id).Slot)
+	}
+	if !s.holds(ctx, *p) {
+		return false
+	}
+	views, err := s.load(ctx, ids)
+	views = slices.DeleteFunc(views, func(v *view) bool { return v == nil })
+	if err != nil || len(views) == 0 {
+		return err == nil
+	}
+	counts, err := s.counts(ctx, views)
+	var others []string
+	for i, v := range views {
+		if err != nil || v.post.Poll != nil || !counts[i].small() {
+			return false
+		}
+		for _, user := range mentioned(nil, v.post) {
+			p.slots = append(p.slots, schema.User(user).Slot)
+		}
+		for _, id := range [...]string{v.post.RepostOf, v.post.ReplyTo, v.post.Quote} {
+			if id != "" && depth > 0 {
+				others = append(others, id)
+			}
+		}
+	}
+	return s.depend(ctx, p, others, depth-1)
+}
