@@ -95,7 +95,7 @@ func (s *Swim) memberlistConfig(t memberlist.Transport) *memberlist.Config {
 	c.EnableCompression = false
 	c.UDPBufferSize -= sealSize
 	c.ProbeInterval, c.ProbeTimeout, c.SuspicionMult = probeInterval, probeTimeout, suspicionMult
-	c.GossipInterval = 100 * time.Millisecond
+	c.GossipInterval = probeInterval // probes and their answers carry news too
 	c.GossipToTheDeadTime = 30 * time.Second
 	c.PushPullInterval = 10 * time.Second
 	c.TCPTimeout = streamTimeout
