@@ -38,8 +38,8 @@ type item struct {
 type backlog struct {
 	items    *list.List // of *item, ascending by seq
 	bySeen   map[store.Seen]*item
-	told     recent // writes announced by another node before they were applied here
-	settled  recent // writes announced after that, but before they were read from the log
+	told     recent // writes announced by another node before they were applied here, or while this one led
+	settled  recent // writes announced otherwise, but before they were read from the log
 	read     uint64 // the last change read
 	begun    bool   // begin was called, and read is valid
 	replayed bool   // the log as it was at the start has been read
@@ -74,9 +74,6 @@ func (b *backlog) add(c store.Change, now time.Time) *item {
 		return nil
 	}
 	it := &item{seq: c.Seq, seen: seen, keys: keys, read: now, replayed: !b.replayed, everywhere: everywhere}
-	// The node that announced it before it arrived here may not have known all rows that
-	// this node has.
-	it.takenOver = !everywhere && b.told.has(seen)
 	it.place = b.items.PushBack(it)
 	if !everywhere {
 		it.twin = b.bySeen[seen]

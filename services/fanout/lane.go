@@ -116,12 +116,17 @@ func (v *watch) hear(it *item, now time.Time) {
 	}
 }
 
-// Done records that another node has written the consequences of these writes.
+// Done records that another node has written the consequences of these writes. The leader
+// checks them nevertheless: the other may not have had a change that the leader has processed.
 func (w *Worker) Done(done []store.Seen) {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, seen := range done {
+		if w.cfg.Leads(seen.Partition) {
+			w.backlog.told.add(seen)
+			continue
+		}
 		it := w.backlog.hear(seen, w.cfg.Applied)
 		if watched := w.waiting[seen.Partition]; watched != nil {
 			watched.hear(it, now)
@@ -204,6 +209,7 @@ func (w *Worker) take(l *lane) []*item {
 		if keys += len(it.keys); len(items) > 0 && keys > laneBatch {
 			break
 		}
+		it.takenOver = it.takenOver || !it.everywhere && w.backlog.told.has(it.seen)
 		items = append(items, it)
 	}
 	l.queue = l.queue[n:]

@@ -99,6 +99,25 @@ func TestLeadershipThatFallsToANodeMakesItActAtOnce(t *testing.T) {
 	})
 }
 
+// A leader that was paused may process a follow before it receives a post, which another owner has
+// processed without knowing of the follow.
+func TestALeaderDeliversAPostThatAnotherHasAnnounced(t *testing.T) {
+	inBubble(t, func(w *world) {
+		leader := w.start(newLog(w), true, func(c *fanout.Config) { c.Applied = func(store.Seen) bool { return true } })
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		w.follow(ann, bob)
+		w.rest()
+		leader.log.hold(true)
+		post := w.says(bob)
+		changes, _ := w.rows.Changes(t.Context(), w.rows.Last()-1, 1)
+		leader.Done([]store.Seen{{Partition: changes[0].Partition, Dot: changes[0].Dot}})
+		leader.log.hold(false)
+		w.signUp("cy") // makes it read the log
+		w.rest()
+		wantIDs(t, "home", w.home(ann), []string{post})
+	})
+}
+
 func TestABusyLeaderIsGivenTime(t *testing.T) {
 	inBubble(t, func(w *world) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
