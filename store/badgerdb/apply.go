@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
-	"github.com/dgraph-io/badger/v4/pb"
+	"github.com/dgraph-io/badger/v4/table"
+	"github.com/dgraph-io/badger/v4/y"
 
 	"grapevine/store"
 )
@@ -80,56 +81,61 @@ func (db *DB) turn() (err error) {
 		db.rest.allow()
 	})
 	db.journal, err = openJournal(db.dir, full.version+1, full.used)
+	if err == nil {
+		db.journal.entries = make([]entry, 0, len(full.entries)*9/8)
+	}
 	return errors.Join(err, full.file.Close())
 }
 
-// move writes a buffer to Badger, durably. A loader, unlike a transaction, keeps the order of the
-// keys, in which Badger takes them much faster. Repeating a move after a crash does no harm.
+// move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is
+// sorted and has a journal already, so Badger's memory table and its log would only repeat that.
 func move(to *badger.DB, l layer) error {
-	deleted := []byte{1} // as in Badger's backups
-	loader, kv := to.NewKVLoader(1), &pb.KV{Key: []byte{dataPrefix}, Version: l.version}
+	const deleted = 1 // Badger's flag
+	b := table.NewTableBuilder(buildTableOptions(to))
+	defer b.Close()
+	key, version := []byte{dataPrefix}, y.KeyWithTs(nil, l.version)
 	c := cursor{layer: l, step: 1}
 	for c.seek(nil); c.valid(); c.next() {
-		kv.Key, kv.Value, kv.Meta = append(kv.Key[:1], l.key(c.now())...), l.value(c.now()), nil
+		value := y.ValueStruct{Value: l.value(c.now())}
 		if c.now().deletes {
-			kv.Meta = deleted
+			value.Meta = deleted
 		}
-		if err := loader.Set(kv); err != nil {
-			return err
-		}
+		key = append(append(key[:1], l.key(c.now())...), version...)
+		b.Add(key, value, 0)
 	}
-	if err := loader.Finish(); err != nil {
+	b.Add(append([]byte(wholeKey), version...), y.ValueStruct{}, 0)
+	dir := to.Opts().Dir
+	t, err := table.CreateTable(table.NewFilename(reserveFileID(levelsOf(to)), dir), b)
+	if err != nil {
 		return err
 	}
-	return markWhole(to, l.version)
-}
-
-func markWhole(db *badger.DB, version uint64) error {
-	txn := db.NewTransactionAt(version-1, true)
-	defer txn.Discard()
-	if err := txn.Set([]byte(wholeKey), nil); err != nil {
-		return err
+	if err = syncDir(dir); err == nil {
+		err = addLevel0Table(levelsOf(to), t)
 	}
-	return txn.CommitAt(version, nil)
+	if err != nil {
+		return errors.Join(err, t.Close(-1)) // the file stays, since the manifest may name it
+	}
+	return t.DecrRef()
 }
 
 // lastWhole returns the newest version that Badger has completely. Where there has never been a
-// journal, that is all it has.
+// journal, that is all it has; it is marked then, since a compaction may drop the newest rows.
 func lastWhole(db *badger.DB) (uint64, error) {
 	txn := db.NewTransactionAt(db.MaxVersion(), false)
 	defer txn.Discard()
-	item, err := txn.Get([]byte(wholeKey))
-	if errors.Is(err, badger.ErrKeyNotFound) {
-		return txn.ReadTs(), nil
-	}
-	if err != nil {
+	switch item, err := txn.Get([]byte(wholeKey)); {
+	case err == nil:
+		return item.Version(), nil
+	case !errors.Is(err, badger.ErrKeyNotFound):
 		return 0, err
+	case txn.ReadTs() == 0:
+		return 0, nil
 	}
-	return item.Version(), nil
+	return txn.ReadTs(), move(db, layer{buffer: newBuffer(txn.ReadTs(), nil)})
 }
 
-// absorb moves what only the journals have to Badger, and removes them. It returns a new version,
-// which is marked as whole.
+// absorb moves what only the journals have to Badger, and removes them. It returns the newest
+// version.
 func absorb(db *badger.DB, dir string) (uint64, error) {
 	version, err := lastWhole(db)
 	if err != nil {
@@ -148,10 +154,7 @@ func absorb(db *badger.DB, dir string) (uint64, error) {
 	if db.MaxVersion() > version {
 		return 0, fmt.Errorf("%s is missing", journalName(version+1))
 	}
-	if err := markWhole(db, version+1); err != nil {
-		return 0, err
-	}
-	return version + 1, removeJournals(dir)
+	return version, removeJournals(dir)
 }
 
 func removeJournals(dir string) error {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -27,8 +28,7 @@ const (
 	DefaultMinFreeBytes = 256 << 20
 )
 
-// maxBatch bounds a batch, and a group of batches, in bytes. It is below Badger's value
-// threshold, so that all values stay in the LSM tree and none goes to the value log.
+// maxBatch bounds a batch, and a group of batches, in bytes.
 const maxBatch = 768 << 10
 
 // Config describes where and how a DB stores its data.
@@ -65,10 +65,8 @@ type DB struct {
 	damaged chan struct{}         // closed when damage was found
 	harmed  sync.Once
 	closing chan struct{} // ends the scrub
-
-	unflushed <-chan struct{} // see openBadger
-	scrubs    sync.WaitGroup
-	stop      func() error // shutDown, once
+	scrubs  sync.WaitGroup
+	stop    func() error // shutDown, once
 }
 
 var _ store.Engine = (*DB)(nil)
@@ -97,8 +95,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err := space.enoughToOpen(); err != nil {
 		return nil, fmt.Errorf("badgerdb: open %s: %w", cfg.Dir, err)
 	}
-	unflushed := make(chan struct{}, 1)
-	bdb, err := openBadger(cfg, unflushed)
+	bdb, err := openBadger(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +104,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 		return nil, errors.Join(explain(cfg.Dir, err), bdb.Close())
 	}
 	bdb.SetDiscardTs(version)
-	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), unflushed: unflushed, space: space, recent: new(recent), views: newViews(version)}
+	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), space: space, recent: new(recent), views: newViews(version)}
 	space.reserve = db.reserve
 	db.metrics = newMetrics(db)
 	if err := db.metrics.register(cfg.Metrics); err != nil {
@@ -133,7 +130,7 @@ func (db *DB) View(fn func(store.Snapshot) error) error {
 	}
 	s := &snapshot{state: now, db: db}
 	defer s.close()
-	defer faulting()()
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a memory map that the disk cannot serve would end the process
 	return fn(s)
 }
 
@@ -172,7 +169,7 @@ func (db *DB) Stats() store.EngineStats {
 
 // Close implements store.Engine. It waits for queued commits and open views, so it must
 // not be called from within a view. If the directory has vanished or cannot be written, it
-// returns an error: journals and logs, where they are, have what was committed.
+// returns an error: the journals, where they are, have what was committed.
 func (db *DB) Close() error { return db.stop() }
 
 func (db *DB) shutDown() error {
@@ -181,20 +178,10 @@ func (db *DB) shutDown() error {
 	db.commits.close()
 	db.views.close()
 	db.metrics.unregister()
-	closed := make(chan error, 1)
-	go func() { closed <- db.closeFiles() }() // tries to write the last table for ever
-	for failed := 0; failed < maxUnflushed; {
-		select {
-		case err := <-closed:
-			if err != nil {
-				return fmt.Errorf("badgerdb: close: %w", err)
-			}
-			return nil
-		case <-db.unflushed:
-			failed++
-		}
+	if err := db.closeFiles(); err != nil {
+		return fmt.Errorf("badgerdb: close: %w; check that the directory is there, and can be written", err)
 	}
-	return fmt.Errorf("badgerdb: close: the last table cannot be written to %s; check that the directory is there", db.dir)
+	return nil
 }
 
 // closeFiles moves the last buffer to Badger, and compacts the newest tables, so that a restart
@@ -210,7 +197,7 @@ func (db *DB) closeFiles() error {
 	if _, readOnly := db.space.check(); err != nil || readOnly || db.failed.Load() != nil {
 		return errors.Join(err, db.badger.Close())
 	}
-	if err := errors.Join(move(db.badger, db.views.latest().layers[0]), db.badger.Close()); err != nil {
+	if err := errors.Join(move(db.badger, db.journal.all()), db.badger.Close()); err != nil {
 		return err
 	}
 	if err := removeJournals(db.dir); err != nil {
@@ -224,26 +211,11 @@ func (db *DB) closeFiles() error {
 	return again.Close()
 }
 
-// maxUnflushed is how often Close lets Badger try to write a memory table, once a second.
-const maxUnflushed = 4
-
 // logger passes Badger's messages to slog. Badger's informational messages only help with
 // debugging Badger, hence the debug level.
-type logger struct {
-	log       *slog.Logger
-	unflushed chan<- struct{} // see openBadger; may be nil
-}
+type logger struct{ log *slog.Logger }
 
-func (l logger) Errorf(format string, args ...any) {
-	if strings.HasPrefix(format, "error flushing memtable") {
-		select {
-		case l.unflushed <- struct{}{}:
-		default:
-		}
-	}
-	l.print(slog.LevelError, format, args)
-}
-
+func (l logger) Errorf(format string, args ...any)   { l.print(slog.LevelError, format, args) }
 func (l logger) Warningf(format string, args ...any) { l.print(slog.LevelWarn, format, args) }
 func (l logger) Infof(format string, args ...any)    { l.print(slog.LevelDebug, format, args) }
 func (l logger) Debugf(format string, args ...any)   { l.print(slog.LevelDebug-4, format, args) }

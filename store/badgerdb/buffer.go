@@ -10,7 +10,7 @@ import (
 )
 
 // bufferBytes is the size of a buffer, and of its journal.
-const bufferBytes = 4 << 20
+const bufferBytes = 8 << 20
 
 // buffer holds the operations that will become one version of Badger, in the order of their
 // keys. It only grows, so a state of it is a number of entries. There is one writer.
@@ -74,8 +74,11 @@ func (b *buffer) add(from, to int) layer {
 		b.insert(e)
 		from = int(e.end)
 	}
-	return layer{b, int32(len(b.entries))}
+	return b.all()
 }
+
+// all returns the present state. Only the writer calls it.
+func (b *buffer) all() layer { return layer{b, int32(len(b.entries))} }
 
 func (b *buffer) insert(e entry) {
 	head, number := headOf(b.key(e)), int32(len(b.entries))

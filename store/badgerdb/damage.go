@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"runtime/debug"
 
 	"github.com/dgraph-io/badger/v4"
 )
@@ -85,12 +84,4 @@ func (db *DB) discard(txn *badger.Txn) {
 		}
 	}()
 	txn.Discard()
-}
-
-// faulting makes reads of memory maps that the disk cannot serve panic in this goroutine
-// instead of ending the process. It returns a function that restores the previous
-// setting.
-func faulting() (undo func()) {
-	before := debug.SetPanicOnFault(true)
-	return func() { debug.SetPanicOnFault(before) }
 }

@@ -166,10 +166,13 @@ func TestAMissingManifestIsNotTakenForAnEmptyDirectory(t *testing.T) {
 	}
 }
 
-func TestTheRemainsOfAnInterruptedCompactionDoNoHarm(t *testing.T) {
+func TestTheRemainsOfAnInterruptedCompactionOrStartDoNoHarm(t *testing.T) {
 	t.Parallel()
 	dir := filled(t, 10, true)
 	if err := os.WriteFile(filepath.Join(dir, "000099.sst"), make([]byte, 1000), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "00001.mem"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	db := open(t, dir)

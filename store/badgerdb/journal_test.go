@@ -175,7 +175,7 @@ func TestACrashWhileABufferMovesLosesNothingAndAGapIsNoticed(t *testing.T) {
 	for name, harm := range map[string]func(in func(string) string) error{
 		"no older journal":            func(in func(string) string) error { return os.Remove(in(older)) },
 		"the older journal cut short": func(in func(string) string) error { return os.Truncate(in(older), int64(full.used-1)) },
-		"no log of Badger":            func(in func(string) string) error { return os.Remove(in("00001.mem")) },
+		"no table of Badger":          func(in func(string) string) error { return os.Remove(in("000001.sst")) },
 		"a record changed before the last": func(in func(string) string) error {
 			data := bytes.Clone(db.journal.data)
 			data[journalStart+recordHeader]++
@@ -212,20 +212,19 @@ func TestADirectoryFromBeforeJournalsOpensWhole(t *testing.T) {
 	}
 }
 
-func TestABadgerAtRestIsReadAndWakesForAMove(t *testing.T) {
+func TestABadgerAtRestIsReadAndWakesToMakeRoomForMoves(t *testing.T) {
 	t.Parallel()
 	db, want := opened(t, t.TempDir()), ""
-	for _, key := range []string{"a", "b", "c"} {
-		db.rest.begin()
-		if err := markWhole(db.badger, db.views.latest().version); !errors.Is(err, badger.ErrBlockedWrites) {
-			t.Fatalf("Badger is not at rest: %v", err)
-		}
+	if db.rest.begin(); !db.rest.asleep {
+		t.Fatal("Badger is not at rest")
+	}
+	for i := range 2 * db.badger.Opts().NumLevelZeroTablesStall {
+		key := string(rune('A' + i))
 		puts(t, db, key)
 		if want += key; keysOf(t, db) != want {
 			t.Errorf("has %q, want %q", keysOf(t, db), want)
 		}
 		turnSlowly(t, db)()
+		db.rest.begin()
 	}
-	puts(t, db, "d")
-	db.rest.begin() // and is closed so
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
@@ -44,24 +43,15 @@ func TestADirectoryThatVanishedDoesNotKeepTheEngineOpen(t *testing.T) {
 	if err := os.Rename(dir+".away", dir); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		db, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: dir, MinFreeBytes: 1})
-		if err != nil && time.Now().Before(deadline) {
-			continue // Badger, which goes on trying, ends now
+	db = open(t, dir)
+	defer db.Close()
+	if err := db.View(func(s store.Snapshot) error {
+		if value, found, err := s.Get([]byte("key")); err != nil || !found || string(value) != "value" {
+			t.Errorf("the row is %q, %v, %v", value, found, err)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer db.Close()
-		if err := db.View(func(s store.Snapshot) error {
-			if value, found, err := s.Get([]byte("key")); err != nil || !found || string(value) != "value" {
-				t.Errorf("the row is %q, %v, %v", value, found, err)
-			}
-			return nil
-		}); err != nil {
-			t.Error(err)
-		}
-		return
+		return nil
+	}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -12,14 +12,12 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 )
 
-// memTable is the size of a memory table, in bytes. Badger limits a transaction to 15 %
-// of it, and to as many operations as skip-list nodes fit into that space. maxBatch is
-// within both limits even with operations of the least size.
+// memTable is the size of Badger's memory table, in bytes. It stays empty, but a directory of
+// format 1 may have the logs of full ones.
 const memTable = 8 << 20
 
-// openBadger opens Badger in managed mode: each buffer becomes a version. It sends to
-// unflushed, if that has room, whenever a memory table could not be written.
-func openBadger(cfg Config, unflushed chan<- struct{}) (*badger.DB, error) {
+// openBadger opens Badger in managed mode: each buffer becomes a version.
+func openBadger(cfg Config) (*badger.DB, error) {
 	// If the directory is in use, skip the preflight: Badger reports the conflict.
 	if unlock, free := lock(cfg.Dir); free {
 		err := preflight(cfg)
@@ -28,9 +26,15 @@ func openBadger(cfg Config, unflushed chan<- struct{}) (*badger.DB, error) {
 			return nil, explain(cfg.Dir, err)
 		}
 	}
-	o := badgerOptions(cfg)
-	o.Logger = logger{cfg.Log, unflushed}
-	db, err := badger.OpenManaged(o)
+	logs, _ := fs.Glob(os.DirFS(cfg.Dir), "*.mem") // the pattern is valid
+	db, err := badger.OpenManaged(badgerOptions(cfg))
+	if err == nil && len(logs) > 0 {
+		// What they have must be in tables before later ones are added: a compaction would drop
+		// the deletion of a row that it does not see.
+		if err = db.Close(); err == nil {
+			db, err = badger.OpenManaged(db.Opts())
+		}
+	}
 	if err != nil {
 		return nil, explain(cfg.Dir, err)
 	}
@@ -55,7 +59,7 @@ func badgerOptions(cfg Config) badger.Options {
 	o.LevelSizeMultiplier = 6
 	o.Compression = options.Snappy
 	o.ChecksumVerificationMode = options.OnBlockRead
-	o.ValueLogFileSize = 4 << 20 // stays empty: see maxBatch
+	o.ValueLogFileSize = 4 << 20 // stays empty
 	return o
 }
 

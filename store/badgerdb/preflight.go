@@ -15,6 +15,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
+	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
 	"golang.org/x/sys/unix"
 )
@@ -54,6 +55,9 @@ func preflight(cfg Config) error {
 			b, err := os.ReadFile(name) // logs, of twice a memory table at most
 			if err == nil {
 				err = check.verify(b)
+			}
+			if err == nil && len(b) == 0 { // a log that was being made or removed; Badger would refuse it
+				err = os.Remove(name)
 			}
 			if err == nil && check.pattern == "*.mem" && i < len(names)-1 {
 				err = verifyEnded(b)
@@ -107,6 +111,9 @@ func readManifest(cfg Config) (map[uint64]options.CompressionType, error) {
 	}
 	tables := map[uint64]options.CompressionType{}
 	for id, t := range manifest.Tables {
+		if _, err := os.Stat(table.NewFilename(id, cfg.Dir)); err != nil {
+			return nil, err
+		}
 		tables[id] = t.Compression
 	}
 	return tables, nil

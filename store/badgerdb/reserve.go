@@ -8,7 +8,7 @@ import (
 )
 
 // reserve returns how many bytes Badger may still write after commits are refused. It then
-// flushes the memory tables, and goes on compacting. A compaction writes its result before
+// takes the last buffers, and goes on compacting. A compaction writes its result before
 // it removes what it has read, and two run at once: one merges all of level 0 into the base
 // level, the other a table of another level into those of the next that overlap it.
 func reserve(tables []badger.TableInfo, base int) uint64 {

@@ -12,18 +12,15 @@ import (
 const restAfter = 3 * time.Second
 
 // rest stops Badger's compactors between moves. They look for work 40 times a second, which is
-// half of all that an idle node does. Badger has no call for it, but stops them, and its writer,
-// from the preparation of a stream writer until that is cancelled.
+// half of all that an idle node does.
 type rest struct {
 	badger *badger.DB
 
 	mu     sync.Mutex
-	timer  *time.Timer          // nil while Badger is needed
-	asleep *badger.StreamWriter // nil while it is awake
+	timer  *time.Timer // nil while Badger is needed
+	asleep bool
 }
 
-// allow must follow a write: if the memory table were empty, the preparation would go on to
-// compact everything.
 func (r *rest) allow() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -34,12 +31,12 @@ func (r *rest) begin() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
-	case r.timer == nil || r.asleep != nil:
+	case r.timer == nil || r.asleep:
 	case slices.ContainsFunc(r.badger.Levels(), func(l badger.LevelInfo) bool { return l.Adjusted >= 1 }):
 		r.timer.Reset(restAfter)
 	default:
-		r.asleep = r.badger.NewStreamWriter()
-		_ = r.asleep.PrepareIncremental() // says that the memory table is not empty
+		stopCompactions(r.badger)
+		r.asleep = true
 	}
 }
 
@@ -50,8 +47,8 @@ func (r *rest) end() {
 	if r.timer != nil {
 		r.timer.Stop()
 	}
-	if r.asleep != nil {
-		r.asleep.Cancel()
+	if r.asleep {
+		startCompactions(r.badger)
 	}
-	r.timer, r.asleep = nil, nil
+	r.timer, r.asleep = nil, false
 }

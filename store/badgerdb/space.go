@@ -11,8 +11,7 @@ import (
 	"grapevine/store"
 )
 
-// minOpenBytes is the most that recovery may write: the memory tables, flushed to new
-// tables.
+// minOpenBytes is the most that recovery may write: journals and logs, as new tables.
 const minOpenBytes = 64 << 20
 
 // watermark makes the engine read-only before the file system is full. Badger writes
