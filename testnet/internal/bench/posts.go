@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -19,20 +20,19 @@ import (
 	"grapevine/node/loadgen"
 )
 
-// posting is a series of posts, and what they cost. A round lasts until its posts are in
-// the homes and in the search index, so that work which the nodes put off is counted, and
-// does not slow down what is measured next.
+// posting is a series of posts, and what they cost. A round lasts until the nodes are calm
+// again, so that work which they put off is counted, and does not slow down what is measured next.
 type posting struct {
 	*series
 	cpu       []float64 // ms for a post, on all nodes together, by round
-	sustained []float64 // posts a second, until nothing was left to do
+	sustained []float64 // posts a second, until they were in the homes and in the search index
 }
 
 func (b *bench) posting(name string, clients int, people []person) *posting {
 	p := &posting{series: overMany(name, clients, b.addrs(), by(people, writePost), b.copied)}
 	accept := p.run
 	p.run = func(ctx context.Context, d time.Duration) (o loadgen.Outcome, err error) {
-		before, err := b.settled(ctx)
+		before, err := b.calm(ctx, 0)
 		if err != nil {
 			return o, err
 		}
@@ -40,9 +40,12 @@ func (b *bench) posting(name string, clients int, people []person) *posting {
 		if o, err = accept(ctx, d); err != nil {
 			return o, err
 		}
-		after, err := b.settled(ctx)
-		posts := float64(max(o.Latency.Count, 1))
-		p.cpu, p.sustained = append(p.cpu, 1000*(after-before)/posts), append(p.sustained, posts/time.Since(begun).Seconds())
+		if err := b.settled(ctx); err != nil {
+			return o, err
+		}
+		posts, took := float64(max(o.Latency.Count, 1)), time.Since(begun)
+		after, err := b.calm(ctx, min(d, tidyTime))
+		p.cpu, p.sustained = append(p.cpu, 1000*(after-before)/posts), append(p.sustained, posts/took.Seconds())
 		return o, err
 	}
 	return p
@@ -92,31 +95,59 @@ func (b *bench) twice(ctx context.Context, dir string, d time.Duration, _ int) (
 	})
 }
 
-// settled waits until no node has changes left to fan out or to index. It returns the
-// seconds of CPU time that the nodes have used since they started.
-func (b *bench) settled(ctx context.Context) (cpu float64, err error) {
+// settled waits until no node has changes left to fan out or to index.
+func (b *bench) settled(ctx context.Context) error {
 	for _, n := range b.Nodes {
 		for {
 			left, err := pending(ctx, n.URL())
 			if err != nil {
-				return 0, fmt.Errorf("what node %d has to do: %w", n.Index, err)
+				return fmt.Errorf("what node %d has to do: %w", n.Index, err)
 			}
 			if left == 0 {
 				break
 			}
 			if err := loadgen.Pause(ctx, 200*time.Millisecond); err != nil {
-				return 0, err
+				return err
 			}
 		}
 	}
-	for _, n := range b.Nodes {
-		used, err := usageOf(n.PID)
-		if err != nil {
-			return 0, err
-		}
-		cpu += used.cpu
+	return nil
+}
+
+const (
+	// tidyTime is how long after a write nodes prune their logs, and reviewTime how long after a
+	// follow they compare it with its mirror.
+	tidyTime, reviewTime = 3 * time.Second, 10 * time.Second
+	// calmShare is the part of a core that a calm node uses at most, over calmStep.
+	calmShare, calmStep = 0.1, 500 * time.Millisecond
+	// calmPatience bounds the wait for nodes that have other work.
+	calmPatience = 30 * time.Second
+)
+
+// calm waits until the nodes have settled, and then been calm for a time. It returns the seconds
+// of CPU time that they had used when they became so.
+func (b *bench) calm(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
+	if err := b.settled(ctx); err != nil {
+		return 0, err
 	}
-	return cpu, nil
+	begun := time.Now()
+	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, calmStep) {
+		var now float64
+		for _, n := range b.Nodes {
+			used, err := usageOf(n.PID)
+			if err != nil {
+				return 0, err
+			}
+			now += used.cpu
+		}
+		if now-last > calmShare*calmStep.Seconds()*float64(len(b.Nodes)) {
+			cpu, since = now, time.Now()
+		}
+		if last = now; time.Since(since) >= lasting || time.Since(begun) > calmPatience {
+			break
+		}
+	}
+	return cpu, err
 }
 
 // backlogs are the metrics that count changes which a node has not processed yet.

@@ -208,6 +208,9 @@ func (b *bench) crowd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if _, err := b.calm(ctx, min(3*b.Duration, reviewTime)); err != nil {
+		return err
+	}
 	posts := b.posting(fmt.Sprintf("posts, each to the homes of %d", degree), b.Clients, people)
 	homes := b.over(fmt.Sprintf("reads of home, of %d authors", degree), b.addrs(), by(people, readHome), nil)
 	listed, shown := b.lists(len(people))
