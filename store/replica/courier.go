@@ -26,9 +26,8 @@ type couriers struct {
 }
 
 type letter struct {
-	protocol string
-	message  []byte
-	of       *ownerSet // of a batch
+	message []byte
+	of      *ownerSet // of a batch; nil for acknowledgements
 }
 
 // send queues a letter, unless too many wait. Close must be waiting for the caller.
@@ -67,18 +66,24 @@ func (s *Store) runCourier(to p2p.NodeID, queue <-chan letter) {
 	}
 }
 
+// carry sends a letter. If that has failed, it uses the protocols that all builds speak.
 func (s *Store) carry(to p2p.NodeID, l letter) {
-	if l.of == nil || !s.couriers.avoid(to) {
-		err := s.cfg.Transport.Send(s.ctx, to, l.protocol, l.message)
-		if err == nil {
-			return
-		}
-		s.log.Debug("a message was not sent", "protocol", l.protocol, "peer", to.Short(), "error", err)
-		s.couriers.failed(to, time.Now())
-	}
-	if l.of != nil {
+	switch {
+	case !s.couriers.avoid(to) && s.sent(to, protoLetter, l.message):
+	case l.of == nil:
+		s.sent(to, protoAck, l.message[1:])
+	default:
 		s.gossip(l.of, l.message)
 	}
+}
+
+func (s *Store) sent(to p2p.NodeID, protocol string, message []byte) bool {
+	err := s.cfg.Transport.Send(s.ctx, to, protocol, message)
+	if err != nil {
+		s.log.Debug("a message was not sent", "protocol", protocol, "peer", to.Short(), "error", err)
+		s.couriers.failed(to, time.Now())
+	}
+	return err == nil
 }
 
 func (c *couriers) retire(to p2p.NodeID) bool {
@@ -91,15 +96,22 @@ func (c *couriers) retire(to p2p.NodeID) bool {
 	return true
 }
 
-// spread sends a batch to each of its other owners. If one of them is hard to reach, or runs a
-// build that takes none so, it goes by gossip, which costs more and finds a way around.
-func (s *Store) spread(set *ownerSet, message []byte) {
-	if slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.couriers.avoid(peer) || !s.alive(peer) }) {
-		s.gossip(set, message)
+// direct reports whether batches go to each of their other owners. If one of them is hard to reach,
+// or runs a build that takes no letters, they go by gossip, which costs more and finds a way around.
+func (s *Store) direct(set *ownerSet) bool {
+	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.couriers.avoid(peer) || !s.alive(peer) })
+}
+
+// spread seals a delivery and sends it. Only gossip may have to wait.
+func (s *Store) spread(d *delivery, direct bool) {
+	s.outbox.seal(d, time.Now())
+	s.metrics.published.Add(float64(len(d.message)))
+	if !direct {
+		s.gossip(d.topic, d.message)
 		return
 	}
-	for _, peer := range set.peers {
-		s.send(peer, letter{protoBatch, message, set})
+	for _, peer := range d.topic.peers {
+		s.send(peer, letter{d.message, d.topic})
 	}
 }
 

@@ -197,6 +197,7 @@ func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch
 	if err != nil {
 		return nil, err
 	}
+	out.deltas = make([]delta, 0, min(count, len(b)/64))
 	for range count {
 		var d delta
 		if d, b, err = consumeDelta(b, partitionOf); err != nil {

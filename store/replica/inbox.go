@@ -15,7 +15,7 @@ const Wire = 3
 
 // The protocol names of this package.
 const (
-	protoBatch    = "replica/batch"    // one-way: batch
+	protoLetter   = "replica/letter"   // one-way: batch, or ackMark and what protoAck takes
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
 	protoAck      = "replica/ack"      // one-way: numbers of durable batches
@@ -41,7 +41,14 @@ func writeProtocol(version int) string {
 	return fmt.Sprintf("%s/%d", protoWrite, version)
 }
 
-func (s *Store) handleBatch(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+// ackMark begins a letter with acknowledgements. No batch has this version. Both share a stream,
+// so that all that follows from a commit reaches a peer in one packet.
+const ackMark = 0
+
+func (s *Store) handleLetter(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+	if len(message) > 0 && message[0] == ackMark {
+		return s.handleAck(ctx, from, message[1:])
+	}
 	s.receiveBatch(from, message)
 	return nil, nil
 }
@@ -138,14 +145,14 @@ type acks map[ackTo][]byte
 
 func (a acks) add(to ackTo, number uint64) {
 	if a[to] == nil {
-		a[to] = append(make([]byte, 0, 32), ackKind(to.lags))
+		a[to] = append(make([]byte, 0, 32), ackMark, ackKind(to.lags))
 	}
 	a[to] = binary.BigEndian.AppendUint64(a[to], number)
 }
 
 func (s *Store) flushAcks() {
 	for to, message := range s.acks {
-		s.send(to.peer, letter{protocol: protoAck, message: message})
+		s.send(to.peer, letter{message: message})
 	}
 	clear(s.acks)
 }

@@ -124,18 +124,17 @@ func (s *Store) describePartition(st *PartitionStatus, p *partition) {
 		return
 	}
 	st.VectorSum = p.vectorDigest()
-	if st.Stored {
-		_, st.HeldBack = s.stable(st.ID)
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	st.CaughtUp = st.Stored && p.caughtUp
+	st.CaughtUp = st.Stored && p.ready()
 	st.Incomplete = st.Stored && !p.rec.complete
 	st.Hint = !st.Stored && p.rec.hinted > 0
 	st.Moved = !st.Stored && !st.Hint
 	st.Writes, st.Rows, st.Bytes, st.Log = p.vector.Len(), p.tally.rows, p.tally.bytes, p.tally.logged
-	if st.Log == 0 {
-		st.HeldBack = nil
+	for _, peer := range s.placement.Load().sets[st.ID].peers {
+		if theirs := p.theirs[peer]; st.Stored && st.Log > 0 && (theirs == nil || !theirs.Covers(p.vector)) {
+			st.HeldBack = append(st.HeldBack, peer)
+		}
 	}
 	if p.transfer != nil {
 		st.Transfer = p.transfer.show()

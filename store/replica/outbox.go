@@ -21,7 +21,7 @@ const (
 )
 
 // delivery is a batch on its way to the other owners of its partitions. It accepts more
-// deltas until the publisher seals it, so batches grow when publishing is slow.
+// deltas until it is sealed, so batches grow when publishing is slow.
 type delivery struct {
 	topic *ownerSet
 	batch batch
@@ -131,7 +131,7 @@ func newOutbox(first uint64) *outbox {
 }
 
 // add adds a delta to the open delivery of an owner set. If there is none with space, it
-// creates one and returns isNew, and the caller must pass the delivery to the publisher.
+// creates one and returns isNew, and the caller must see that it is spread.
 func (o *outbox) add(set *ownerSet, delta delta, size int, start func() batch) (d *delivery, isNew bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -286,11 +286,20 @@ func (o *outbox) recent(now time.Time) (bytes int) {
 	return bytes
 }
 
-// publish passes the writes that this node coordinated to the publisher, batched by owner
-// set. It sets their deliveries before the writes are told that they are durable.
+// roomy reports whether the window is surely open.
+func (o *outbox) roomy() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.bytes <= window
+}
+
+// publish sends the writes that this node coordinated, batched by owner set, and leaves those to
+// the publisher that may have to wait. It sets their deliveries before the writes are told that
+// they are durable.
 func (s *Store) publish(group []work) {
 	place := s.placement.Load()
 	start := func() batch { return batch{coordinator: s.cfg.Self, ring: place.ring.Digest()} }
+	var fresh []*delivery
 	for _, w := range group {
 		l, ok := w.(*localWrite)
 		if !ok || l.err != nil || len(l.delta.rows) == 0 {
@@ -302,7 +311,13 @@ func (s *Store) publish(group []work) {
 		}
 		d, isNew := s.outbox.add(set, l.delta, int(l.bytes), start)
 		l.delivery = d
-		if !isNew {
+		if isNew {
+			fresh = append(fresh, d)
+		}
+	}
+	for _, d := range fresh {
+		if s.outbox.roomy() && s.direct(d.topic) {
+			s.spread(d, true)
 			continue
 		}
 		select {
@@ -319,9 +334,7 @@ func (s *Store) runPublisher() {
 		select {
 		case d := <-s.publishing:
 			s.outbox.waitWindow(s.ctx)
-			s.outbox.seal(d, time.Now())
-			s.spread(d.topic, d.message)
-			s.metrics.published.Add(float64(len(d.message)))
+			s.spread(d, s.direct(d.topic))
 		case <-s.ctx.Done():
 			return
 		}

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/zeebo/xxh3"
@@ -23,7 +24,8 @@ type partition struct {
 	added  time.Time // when dots were last applied
 	// caughtUp reports whether reads may be served: the vector has covered what each
 	// reachable owner had when this node became an owner of the partition.
-	caughtUp bool
+	// It changes only under mu.
+	caughtUp atomic.Bool
 	// covered has the peers that this copy has caught up with since it was last
 	// distrusted: everything in their vectors was here.
 	covered map[p2p.NodeID]bool
@@ -144,7 +146,7 @@ func (p *partition) isStill(trusts int) bool { return p.trust() == trusts }
 func (p *partition) copy() (vector *causal.Vector, number int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.vector.Clone(), p.trusts + p.taken, p.caughtUp && p.rec.snapshot == nil
+	return p.vector.Clone(), p.trusts + p.taken, p.ready() && p.rec.snapshot == nil
 }
 
 // has reports whether a dot is applied here.
@@ -189,7 +191,8 @@ func (p *partition) vanish() {
 // distrust stops reads from the copy until it has caught up with its peers again. The
 // caller holds mu.
 func (p *partition) distrust() {
-	p.caughtUp, p.whole = false, false
+	p.caughtUp.Store(false)
+	p.whole = false
 	p.trusts++
 	clear(p.covered)
 }
@@ -206,7 +209,7 @@ func (p *partition) trust() int {
 func (p *partition) cover(peer p2p.NodeID, whole bool, trusts int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.caughtUp && p.trusts == trusts {
+	if !p.ready() && p.trusts == trusts {
 		p.covered[peer] = true
 		p.whole = p.whole || whole
 	}
@@ -271,18 +274,14 @@ func (p *partition) endTransfer() {
 	p.transfer = nil
 }
 
-func (p *partition) ready() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.caughtUp
-}
+func (p *partition) ready() bool { return p.caughtUp.Load() }
 
 // open allows reads from the copy, unless it was distrusted since generation trusts.
 func (p *partition) open(trusts int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.trusts == trusts {
-		p.caughtUp = true
+		p.caughtUp.Store(true)
 	}
 }
 

@@ -223,11 +223,11 @@ func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partit
 const busyRetry = 10 * time.Millisecond
 
 func (s *Store) getLocal(ks []store.Key) ([]crdt.Row, error) {
-	rows := make([]crdt.Row, len(ks))
+	rows, room := make([]crdt.Row, len(ks)), make([]byte, 0, 64)
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		for i, k := range ks {
 			var err error
-			if rows[i], _, err = readRow(snapshot, k); err != nil {
+			if rows[i], _, err = readRowIn(room, snapshot, k); err != nil {
 				return err
 			}
 		}
@@ -245,7 +245,7 @@ func (s *Store) scanLocal(r store.Range) (out []store.Entry, err error) {
 }
 
 func scanRange(snapshot store.Snapshot, r store.Range) (out []store.Entry, err error) {
-	prefix := append(dataPrefix(nil, r.Slot, r.Family), r.Prefix...)
+	prefix := dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix})
 	var after []byte
 	if r.After != "" {
 		after = dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.After})
@@ -285,7 +285,7 @@ func (s *Store) countLocal(rs []store.Range) ([]int, error) {
 }
 
 func countRange(snapshot store.Snapshot, r store.Range) (n int, err error) {
-	prefix := append(dataPrefix(nil, r.Slot, r.Family), r.Prefix...)
+	prefix := dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix})
 	var after []byte
 	if r.After != "" {
 		after = dataKey(store.Key{Slot: r.Slot, Family: r.Family, Sort: r.After})

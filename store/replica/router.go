@@ -63,11 +63,10 @@ type Router interface {
 
 // ordered returns the nodes in the order in which to ask them.
 func (s *Store) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
-	view := s.placement.Load().ring.View()
+	place := s.placement.Load()
 	candidates := make([]Candidate, len(nodes))
 	for i, node := range nodes {
-		m, _ := view.Member(node)
-		candidates[i] = Candidate{Node: node, Near: s.cfg.Zone != "" && m.Zone == s.cfg.Zone}
+		candidates[i] = Candidate{Node: node, Near: s.cfg.Zone != "" && place.ring.Zone(node) == s.cfg.Zone}
 	}
 	return s.cfg.Router.Order(op, candidates)
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/p2p"
 	"grapevine/store"
 )
 
@@ -52,7 +51,7 @@ func (s *Store) tidyWanted(id store.Partition, now time.Time) bool {
 	if !s.stores(id) || p.rec.dropping || rest {
 		return p.rec.dropping || rest || !p.vector.Empty() || p.tally.rows > 0
 	}
-	if p.doubtful && p.caughtUp && now.Sub(p.added) >= pruneQuiet {
+	if p.doubtful && p.ready() && now.Sub(p.added) >= pruneQuiet {
 		return true
 	}
 	return p.tally.logged >= pruneMany || p.tally.logged > 0 && now.Sub(p.added) >= pruneQuiet
@@ -72,34 +71,31 @@ func (s *Store) tidyPartition(id store.Partition) error {
 }
 
 // stable returns the dots that every owner of a partition, present or coming, is known to
-// have, and the members that may lack some of this node's.
-func (s *Store) stable(id store.Partition) (common *causal.Vector, behind []p2p.NodeID) {
+// have.
+func (s *Store) stable(id store.Partition) *causal.Vector {
 	set := s.placement.Load().sets[id]
 	p := s.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	common = p.vector
+	common := p.vector
 	for _, peer := range set.peers {
 		theirs := p.theirs[peer]
 		if theirs == nil {
 			theirs = causal.NewVector()
 		}
-		if !theirs.Covers(p.vector) {
-			behind = append(behind, peer)
-		}
 		common = common.Intersect(theirs)
 	}
 	if faulty(skipStability) {
-		return p.vector.Clone(), behind
+		return p.vector.Clone()
 	}
-	return common.Clone(), behind
+	return common.Clone()
 }
 
 // prune moves the dots that have become stable from the log of a partition to its base.
 // This is causal stability (Baquero, Almeida, Shoker 2014). A node that still needs
 // pruned dots, because it lost or never had them, takes a snapshot.
 func (s *Store) prune(id store.Partition) error {
-	stable, _ := s.stable(id)
+	stable := s.stable(id)
 	for {
 		if s.partitions[id].record().base.Covers(stable) {
 			return nil

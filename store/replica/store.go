@@ -215,7 +215,7 @@ func (s *Store) register() {
 	t := s.cfg.Transport
 	t.Handle(protoRing, s.guarded(s.handleRing))
 	t.Handle(protoAck, s.guarded(s.afterJoin(s.handleAck)))
-	t.Handle(protoBatch, s.afterJoin(s.handleBatch))
+	t.Handle(protoLetter, s.guarded(s.afterJoin(s.handleLetter)))
 	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
 	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
 	handle(s, protoSync, s.handleSync)

@@ -24,6 +24,9 @@ func (t *tail) add(changes []store.Change) {
 	for _, c := range changes {
 		t.keys += 1 + len(c.Keys)
 	}
+	if cap(t.changes)-len(t.changes) < len(changes) {
+		t.changes = slices.Grow(t.changes, len(t.changes)) // append would copy it four times as often
+	}
 	for t.changes = append(t.changes, changes...); t.keys > tailKeys; t.changes = t.changes[1:] {
 		t.keys -= 1 + len(t.changes[0].Keys)
 	}

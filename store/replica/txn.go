@@ -156,7 +156,12 @@ func (t *txn) drop(k store.Key) {
 // readRow reads a row as it is stored, visible or not, and the size of its entry, 0 if
 // there is none.
 func readRow(snapshot store.Snapshot, k store.Key) (row crdt.Row, size int, err error) {
-	key := dataKey(k)
+	return readRowIn(make([]byte, 0, 4+len(k.Sort)), snapshot, k)
+}
+
+// readRowIn is readRow with room for the engine's key.
+func readRowIn(room []byte, snapshot store.Snapshot, k store.Key) (row crdt.Row, size int, err error) {
+	key := append(dataPrefix(room, k.Slot, k.Family), k.Sort...)
 	value, ok, err := snapshot.Get(key)
 	if err != nil || !ok {
 		return crdt.Row{}, 0, err

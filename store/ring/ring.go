@@ -60,6 +60,9 @@ func isActive(m *Member) bool { return m.State == Active }
 // View returns a copy of the view that the ring was computed from.
 func (r *Ring) View() *View { return r.view.Clone() }
 
+// Zone returns the zone of a member, "" if it is not known.
+func (r *Ring) Zone(node p2p.NodeID) string { return r.view.members[node].Zone }
+
 // Digest returns the Digest of the view.
 func (r *Ring) Digest() uint64 { return r.digest }
 
