@@ -223,6 +223,9 @@ func (x *exchange) log(took time.Duration) {
 
 // endSpan ends the trace span of the request. Only a 5xx counts as an error.
 func (x *exchange) endSpan() {
+	if x.span == nil {
+		return
+	}
 	wrong := ""
 	if x.status >= 500 {
 		wrong = "status " + strconv.Itoa(x.status)

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -132,9 +133,6 @@ func appendText(b []byte, name, text string) []byte {
 	if text == "" {
 		return b
 	}
-	encoded, err := json.Marshal(text)
-	if err != nil {
-		panic(err) // a string
-	}
-	return append(append(b, `,"`+name+`":`...), encoded...)
+	b, _ = jsontext.AppendQuote(append(b, `,"`+name+`":`...), text) // replaces what is not UTF-8
+	return b
 }

@@ -61,12 +61,15 @@ func (h *Heat) Note(p store.Partition, rows []store.Entry) {
 	defer h.mu.Unlock()
 	h.turn()
 	h.present.partitions[p]++
-	for _, e := range rows {
-		if schema.KindOf(e.Key.Family).IsPrivate() {
-			continue
+	for len(rows) > 0 {
+		k, n := rows[0].Key, 1 // the entries of a home come one after another
+		owner, _, _ := strings.Cut(k.Sort, "/")
+		for under := owner + "/"; n < len(rows) && rows[n].Key.Family == k.Family && strings.HasPrefix(rows[n].Key.Sort, under); {
+			n++
 		}
-		owner, _, _ := strings.Cut(e.Key.Sort, "/")
-		h.present.count(heatKey{e.Key.Family, owner, p})
+		if rows = rows[n:]; !schema.KindOf(k.Family).IsPrivate() {
+			h.present.count(heatKey{k.Family, owner, p}, n)
+		}
 	}
 }
 
@@ -85,7 +88,7 @@ func (h *Heat) turn() {
 
 // count increments the counter of a key. If the table is full, the key replaces the one
 // with the fewest writes.
-func (c *heatCount) count(k heatKey) {
+func (c *heatCount) count(k heatKey, writes int) {
 	t, known := c.keys[k]
 	if !known && len(c.keys) >= heatKeys {
 		var least heatKey
@@ -102,7 +105,7 @@ func (c *heatCount) count(k heatKey) {
 		delete(c.keys, least)
 		t = heatTally{writes: fewest.writes, over: fewest.writes}
 	}
-	t.writes++
+	t.writes += writes
 	c.keys[k] = t
 }
 

@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/schema"
@@ -58,6 +59,7 @@ func (d *derivation) eachFollower(author string, visit func(store.Entry) error) 
 			d.followers[author] = page
 		}
 	}
+	d.gathered = slices.Grow(d.gathered, len(page))
 	for _, e := range page {
 		if err := visit(e); err != nil {
 			return err

@@ -173,7 +173,7 @@ func (d *derivation) add(ctx context.Context, ms ...store.Mutation) error {
 // flush writes the gathered mutations and waits for their durable copies.
 func (d *derivation) flush(ctx context.Context) error {
 	ms := d.gathered
-	d.gathered = nil
+	d.gathered = ms[:0]
 	defer clear(d.since)
 	if d.again {
 		var err error

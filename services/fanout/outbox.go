@@ -45,7 +45,7 @@ func newOutbox(cfg Config, m *metrics) *outbox {
 }
 
 // send writes mutations and returns when all have their durable copies, or an error if
-// some may not. The outbox keeps the slice.
+// some may not.
 func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
 	if len(ms) == 0 {
 		return nil

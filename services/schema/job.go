@@ -75,10 +75,10 @@ func PlaceKey(user, queue, text string) store.Key {
 
 // SplitPlace returns the parts of the key of a place, and false for another key.
 func SplitPlace(k store.Key) (user, queue string, p JobPlace, ok bool) {
-	parts := strings.Split(k.Sort, separator)
-	if k.Family != FamilyJobPlace || len(parts) < 5 {
+	if k.Family != FamilyJobPlace || strings.Count(k.Sort, separator) < 4 {
 		return "", "", p, false
 	}
+	parts := strings.Split(k.Sort, separator)
 	user, queue = parts[0], parts[1]
 	for state, letter := range placeStates {
 		if parts[2] == letter {

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -43,21 +44,28 @@ type List[T any] struct {
 // Page fills one page. It scans past hidden items, up to a bound. Only behind a long run
 // of hidden items is a page, or the one that it names as next, empty.
 func (l List[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], error) {
-	page := social.Page[T]{Items: []T{}}
-	cut, err := Verify(cut)
-	if err != nil {
-		return page, err
+	page, _, err := l.page(ctx, cut)
+	return page, err
+}
+
+// ends are the ids of the first and the last item of a page.
+type ends struct{ first, last string }
+
+func (l List[T]) page(ctx context.Context, cut social.Cut) (page social.Page[T], e ends, err error) {
+	page.Items = []T{}
+	if cut, err = Verify(cut); err != nil {
+		return page, e, err
 	}
 	// One more than is shown tells whether there is a next page.
-	after, last, limit := cut.Cursor, "", cut.Limit+1
+	after, limit := cut.Cursor, cut.Limit+1
 	for scanned := 0; scanned < maxScanned; limit = social.MaxPage {
 		ids, err := l.Scan(ctx, after, limit)
 		if err != nil {
-			return page, err
+			return page, e, err
 		}
 		items, err := l.Load(ctx, ids)
 		if err != nil {
-			return page, err
+			return page, e, err
 		}
 		page.Items = slices.Grow(page.Items, min(len(items), cut.Limit-len(page.Items)))
 		for i, item := range items {
@@ -65,18 +73,18 @@ func (l List[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], erro
 				continue
 			}
 			if len(page.Items) == cut.Limit {
-				page.Next = last
-				return page, nil
+				page.Next = e.last
+				return page, e, nil
 			}
-			page.Items, last = append(page.Items, item), ids[i]
+			page.Items, e = append(page.Items, item), ends{cmp.Or(e.first, ids[i]), ids[i]}
 		}
 		if len(ids) < limit {
-			return page, nil
+			return page, e, nil
 		}
 		after, scanned = ids[len(ids)-1], scanned+len(ids)
 	}
 	page.Next = after
-	return page, nil
+	return page, e, nil
 }
 
 // Owned returns the list of owner's rows in a two-part family, oldest first, as decode

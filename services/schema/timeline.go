@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -30,12 +31,6 @@ type Timeline[T any] struct {
 	Since, Until time.Time
 }
 
-// shown is an item of a page with its id, from which its cursor is made.
-type shown[T any] struct {
-	id   string
-	item T
-}
-
 // Page returns one page. The cursor is an id, to get older items, or newer followed by an
 // id, to get newer ones.
 func (l Timeline[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], error) {
@@ -46,66 +41,29 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], 
 			after = "-" // no id: Verify refuses it
 		}
 	}
-	pages := List[shown[T]]{
+	pages := List[T]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			return l.scan(ctx, after, !wantsNewer, limit)
 		},
-		Load:   l.load,
-		Hidden: func(s shown[T]) bool { return l.Hidden(s.item) },
+		Load: l.Load, Hidden: l.Hidden,
 	}
-	found, err := pages.Page(ctx, social.Cut{Cursor: after, Limit: cut.Limit})
-	if err != nil {
+	page, e, err := pages.page(ctx, social.Cut{Cursor: after, Limit: cut.Limit})
+	switch {
+	case err != nil:
 		return social.Page[T]{Items: []T{}}, err
-	}
-	if wantsNewer {
-		return turned(found, cut.Cursor), nil
-	}
-	page := unwrap(found.Items)
-	page.Next = found.Next
-	if len(found.Items) > 0 {
-		page.Prev = newer + found.Items[0].id
+	case wantsNewer:
+		return turned(page, e, after), nil
+	case len(page.Items) > 0:
+		page.Prev = newer + e.first
 	}
 	return page, nil
 }
 
 // turned puts a page of newer items, which were found oldest first, into the usual order.
 // It always has a next page, because the cursor came from there.
-func turned[T any](found social.Page[shown[T]], cursor string) social.Page[T] {
-	if len(found.Items) == 0 {
-		page := social.Page[T]{Items: []T{}, Prev: cursor}
-		if found.Next != "" { // a long run of hidden items
-			page.Prev = newer + found.Next
-		}
-		return page
-	}
+func turned[T any](found social.Page[T], e ends, after string) social.Page[T] {
 	slices.Reverse(found.Items)
-	page := unwrap(found.Items)
-	page.Prev = newer + found.Items[0].id
-	if found.Next != "" {
-		page.Prev = newer + found.Next
-	}
-	page.Next = found.Items[len(found.Items)-1].id
-	return page
-}
-
-func unwrap[T any](items []shown[T]) social.Page[T] {
-	page := social.Page[T]{Items: make([]T, len(items))}
-	for i, s := range items {
-		page.Items[i] = s.item
-	}
-	return page
-}
-
-func (l Timeline[T]) load(ctx context.Context, ids []string) ([]shown[T], error) {
-	items, err := l.Load(ctx, ids)
-	if err != nil {
-		return nil, err
-	}
-	all := make([]shown[T], len(ids))
-	for i, item := range items {
-		all[i] = shown[T]{ids[i], item}
-	}
-	return all, nil
+	return social.Page[T]{Items: found.Items, Next: e.first, Prev: newer + cmp.Or(found.Next, e.last, after)}
 }
 
 // scan is Scan limited to the time range.

@@ -44,7 +44,7 @@ func Password(typed string) string {
 	}, typed))
 }
 
-var lines = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-
 // Lines returns a text whose lines end as on the web, wherever it was written.
-func Lines(s string) string { return lines.Replace(s) }
+func Lines(s string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
+}
