@@ -69,7 +69,8 @@ type Transport interface {
 	// protocol, Call returns a *RemoteError with CodeUnsupported, and nothing was done.
 	Call(ctx context.Context, to NodeID, protocol string, request []byte) ([]byte, error)
 	// Send sends a message that has no reply. Nil means queued, not delivered. Messages
-	// of one protocol to one peer arrive in order or not at all.
+	// of one protocol to one peer arrive in order or not at all. Without a handler it fails
+	// as Call does.
 	Send(ctx context.Context, to NodeID, protocol string, message []byte) error
 	// Close ends all streams and waits for running handlers.
 	Close() error

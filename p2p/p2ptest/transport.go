@@ -55,6 +55,9 @@ func refusesUnknown(t *testing.T, a, b p2p.Transport) {
 		if _, err := a.Call(t.Context(), to, "/grapevine/p2ptest/unknown", nil); !errors.As(err, &remote) || remote.Code != p2p.CodeUnsupported {
 			t.Errorf("got %v, want code %s", err, p2p.CodeUnsupported)
 		}
+		if err := a.Send(t.Context(), to, "/grapevine/p2ptest/unknown", nil); !errors.As(err, &remote) || remote.Code != p2p.CodeUnsupported {
+			t.Errorf("a message: got %v, want code %s", err, p2p.CodeUnsupported)
+		}
 	}
 }
 

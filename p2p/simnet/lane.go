@@ -69,6 +69,9 @@ func (n *Network) post(from *Node, a address, message []byte) error {
 	if l := n.link(from.id, a.to); !l.severed.IsZero() || l.chance(l.Loss) {
 		return nil // queued, and never delivered
 	}
+	if target.handlers[a.protocol] == nil {
+		return unsupported(a.protocol)
+	}
 	if way.pending >= maxQueued {
 		return p2p.ErrOverloaded
 	}

@@ -112,7 +112,7 @@ func (n *Node) serve(caller context.Context, from p2p.NodeID, protocol string, r
 	}
 	defer n.serves.Done()
 	if h == nil {
-		return nil, &p2p.RemoteError{Code: p2p.CodeUnsupported, Message: "protocol " + protocol + " is not served"}
+		return nil, unsupported(protocol)
 	}
 	ctx := n.ctx
 	if deadline, ok := caller.Deadline(); ok {
@@ -121,4 +121,8 @@ func (n *Node) serve(caller context.Context, from p2p.NodeID, protocol string, r
 		defer cancel()
 	}
 	return h(ctx, from, request)
+}
+
+func unsupported(protocol string) error {
+	return &p2p.RemoteError{Code: p2p.CodeUnsupported, Message: "protocol " + protocol + " is not served"}
 }

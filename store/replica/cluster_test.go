@@ -168,7 +168,7 @@ func (t tellingTransport) Call(ctx context.Context, to p2p.NodeID, protocol stri
 type earlierTransport struct{ p2p.Transport }
 
 func (t earlierTransport) Handle(protocol string, h p2p.Handler) {
-	if !strings.HasSuffix(protocol, "/2") {
+	if !strings.HasSuffix(protocol, "/2") && protocol != "replica/letter" {
 		t.Transport.Handle(protocol, h)
 	}
 }

@@ -84,3 +84,18 @@ func TestRowsOfFamiliesThatABuildDoesNotKnowAreKeptAndPassedOn(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeThatTakesNoLettersGetsBatchesAndAcknowledgementsAtOnce(t *testing.T) {
+	t.Parallel()
+	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, _ p2p.NodeID) {
+		c.upgrade(owners[0])
+		c.net.ResetTraffic()
+		for _, by := range owners {
+			c.write(c.t.Context(), by, put(key(slot, "k"), "v"))
+			c.settle()
+		}
+		if c.bytesTo(owners[1], "replica/ack") == 0 || c.bytesTo(owners[1], "replica/push", "replica/fetch") > 0 {
+			t.Errorf("sent %v", c.net.Traffic())
+		}
+	})
+}

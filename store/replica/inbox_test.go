@@ -40,7 +40,7 @@ func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 			s.acks.add(ackTo{peer: "bright"}, number)
 			s.flushAcks()
 			synctest.Wait()
-			if want := []byte{ackCopy, 0, 0, 0, 0, 0, 0, 0, byte(number)}; !slices.Equal(<-sent, want) {
+			if want := []byte{ackMark, ackCopy, 0, 0, 0, 0, 0, 0, 0, byte(number)}; !slices.Equal(<-sent, want) {
 				t.Errorf("acknowledgement %d is another", number)
 			}
 		}
