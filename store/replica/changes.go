@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -16,16 +15,12 @@ import (
 // appendChanges encodes the changes of one commit: the sequence number of the first, then
 // all changes without their numbers.
 func appendChanges(b []byte, changes []store.Change) []byte {
-	size := 0
-	for _, c := range changes {
-		size += 32 + keyBytes(c.Keys)
-	}
-	b = binary.BigEndian.AppendUint64(slices.Grow(b, size), changes[0].Seq)
+	b = binary.BigEndian.AppendUint64(b, changes[0].Seq)
 	b = binary.AppendUvarint(b, uint64(len(changes)))
 	for _, c := range changes {
 		b = binary.BigEndian.AppendUint16(b, uint16(c.Partition))
 		b = causal.AppendDot(b, c.Dot)
-		b = appendKeys(b, c.Keys)
+		b = packed().appendAll(b, c.Keys)
 	}
 	return b
 }
@@ -50,7 +45,7 @@ func consumeChanges(b []byte) ([]store.Change, error) {
 		if c.Dot, b, err = causal.ConsumeDot(b[2:]); err != nil {
 			return nil, err
 		}
-		if c.Keys, b, err = consumeKeys(b); err != nil {
+		if c.Keys, b, err = packed().consumeAll(b); err != nil {
 			return nil, err
 		}
 		changes = append(changes, c)

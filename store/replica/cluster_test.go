@@ -36,6 +36,8 @@ type cluster struct {
 	edges map[p2p.NodeID]bool
 	// calling, if set, is called before each call between nodes.
 	calling atomic.Pointer[func(from, to p2p.NodeID, protocol string)]
+	// sending, if set, is called before each one-way message.
+	sending atomic.Pointer[func(from, to p2p.NodeID)]
 	// coordinated, if set, is called for each write with its coordinator.
 	coordinated atomic.Pointer[func(by p2p.NodeID, rows []store.Entry)]
 	// indexes, if not nil, replaces the indexed families of nodes that start.
@@ -163,6 +165,13 @@ func (t tellingTransport) Call(ctx context.Context, to p2p.NodeID, protocol stri
 		(*told)(t.Self(), to, protocol)
 	}
 	return t.Transport.Call(ctx, to, protocol, request)
+}
+
+func (t tellingTransport) Send(ctx context.Context, to p2p.NodeID, protocol string, message []byte) error {
+	if told := t.cluster.sending.Load(); told != nil {
+		(*told)(t.Self(), to)
+	}
+	return t.Transport.Send(ctx, to, protocol, message)
 }
 
 type earlierTransport struct{ p2p.Transport }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/p2p/simnet"
 	"grapevine/store"
 )
 
@@ -169,5 +170,76 @@ func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReach(t *testing.T) {
 				t.Errorf("after a link was %s: %v", name, c.net.Traffic())
 			}
 		}
+	})
+}
+
+// burst makes writes through the first node, one after another, and returns how long that took.
+func (c *cluster) burst(ctx context.Context, n int) time.Duration {
+	began := time.Now()
+	for i := range n {
+		c.write(ctx, id(0), put(key(1, fmt.Sprint(i)), "v"))
+	}
+	return time.Since(began)
+}
+
+func TestABusyCoordinatorSparesTheCopyThatNobodyWaitsFor(t *testing.T) {
+	t.Parallel()
+	const writes, delay = 500, 100 * time.Microsecond
+	simulate(t, 3, simnet.Options{MinDelay: delay, MaxDelay: delay}, func(c *cluster) {
+		var mu sync.Mutex
+		moments := map[p2p.NodeID]map[time.Time]bool{id(1): {}, id(2): {}}
+		sending := func(from, to p2p.NodeID) {
+			mu.Lock()
+			defer mu.Unlock()
+			if from == id(0) {
+				moments[to][time.Now()] = true
+			}
+		}
+		c.sending.Store(&sending)
+		took := c.burst(c.t.Context(), writes)
+		c.sending.Store(nil)
+		mu.Lock()
+		defer mu.Unlock()
+		if n := len(moments[id(1)]) + len(moments[id(2)]); n > writes*5/4 || took > writes*3*delay {
+			t.Errorf("%d writes left at %d moments, and took %s", writes, n, took)
+		}
+		time.Sleep(10 * time.Millisecond)
+		if a, b, last := c.on(id(1)).Last(), c.on(id(2)).Last(), c.on(id(0)).Last(); a != last || b != last {
+			t.Errorf("the others have %d and %d of %d changes", a, b, last)
+		}
+		if took := c.burst(store.WithRequest(c.t.Context(), &store.Request{Durability: store.All}), writes); took > writes*3*delay {
+			t.Errorf("writes that wait for all copies took %s", took)
+		}
+	})
+}
+
+func TestABusyCoordinatorTurnsToTheOtherOwnerWhenOneFallsSilent(t *testing.T) {
+	t.Parallel()
+	const writes, delay = 100, 100 * time.Microsecond
+	for _, silent := range []p2p.NodeID{id(1), id(2)} {
+		simulate(t, 3, simnet.Options{MinDelay: delay, MaxDelay: delay}, func(c *cluster) {
+			usual := c.burst(c.t.Context(), writes)
+			c.net.Sever(id(0), silent)
+			if took := c.burst(c.t.Context(), writes); took > usual+6*time.Millisecond {
+				t.Errorf("without %s writes take %s instead of %s", silent, took, usual)
+			}
+		})
+	}
+}
+
+func TestAStoreIsSteadyOnlyAWhileAfterAllAreInReach(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		steady := func(when string, after time.Duration, want bool) {
+			if time.Sleep(after); c.on(id(0)).Steady() != want {
+				t.Errorf("%s: steady is %v", when, !want)
+			}
+		}
+		steady("at first", time.Minute, true)
+		c.crash(id(2))
+		steady("while one is away", time.Minute, false)
+		c.start(id(2))
+		steady("when it has returned", 5*time.Second, false)
+		steady("later", time.Minute, true)
 	})
 }

@@ -1,9 +1,12 @@
 package replica
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"grapevine/p2p"
 )
@@ -15,46 +18,73 @@ const (
 	courierRest = time.Minute
 	// detourTime is how long batches for a peer go by gossip after a failure, at least.
 	detourTime = 10 * time.Second
+	// linger is how often a busy node sends batches for which no write waits. It is busy once it has
+	// been faster than that for a burst of them.
+	linger, lingerBurst = 5 * time.Millisecond, 16
 )
 
 // couriers send batches and acknowledgements, each to one peer, so that neither the applier nor
 // another peer waits for a connection that takes seconds to fail.
 type couriers struct {
 	mu      sync.Mutex
-	queues  map[p2p.NodeID]chan letter
+	queues  map[p2p.NodeID]*courier
 	detours map[p2p.NodeID]time.Time // since when
+}
+
+type courier struct {
+	queue  chan letter
+	urgent chan struct{} // signals a letter that must not linger
 }
 
 type letter struct {
 	message []byte
 	of      *ownerSet // of a batch; nil for acknowledgements
+	spare   bool      // no write waits for this copy, unless another fails
 }
 
 // send queues a letter, unless too many wait. Close must be waiting for the caller.
 func (s *Store) send(to p2p.NodeID, l letter) {
-	c := &s.couriers
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	queue := c.queues[to]
-	if queue == nil {
-		queue = make(chan letter, courierQueue)
-		c.queues[to] = queue
-		s.done.Go(func() { s.runCourier(to, queue) })
+	s.couriers.mu.Lock()
+	defer s.couriers.mu.Unlock()
+	c := s.couriers.queues[to]
+	if c == nil {
+		c = &courier{make(chan letter, courierQueue), make(chan struct{}, 1)}
+		s.couriers.queues[to] = c
+		s.done.Go(func() { s.runCourier(to, c) })
 	}
 	select {
-	case queue <- l:
+	case c.queue <- l:
 	default:
+	}
+	if !l.spare || len(c.queue) > courierQueue/2 {
+		select {
+		case c.urgent <- struct{}{}:
+		default:
+		}
 	}
 }
 
-func (s *Store) runCourier(to p2p.NodeID, queue <-chan letter) {
-	rest := time.NewTicker(courierRest)
+// runCourier sends letters in order. Spare ones that come in quick succession leave together, or
+// with the next urgent one, so that the peer takes one packet and one sync for them.
+func (s *Store) runCourier(to p2p.NodeID, c *courier) {
+	rest, pace := time.NewTicker(courierRest), rate.NewLimiter(rate.Every(linger), lingerBurst)
 	defer rest.Stop()
 	for busy := true; ; {
 		select {
-		case l := <-queue:
+		case l := <-c.queue:
 			busy = true
+			if !pace.Allow() && l.spare {
+				c.linger(s.ctx)
+				pace.Allow()
+			}
+			select {
+			case <-c.urgent:
+			default:
+			}
 			s.carry(to, l)
+			for range len(c.queue) {
+				s.carry(to, <-c.queue)
+			}
 		case <-rest.C:
 			if !busy && s.couriers.retire(to) {
 				return
@@ -63,6 +93,14 @@ func (s *Store) runCourier(to p2p.NodeID, queue <-chan letter) {
 		case <-s.ctx.Done():
 			return
 		}
+	}
+}
+
+func (c *courier) linger(ctx context.Context) {
+	select {
+	case <-time.After(linger):
+	case <-c.urgent:
+	case <-ctx.Done():
 	}
 }
 
@@ -89,7 +127,7 @@ func (s *Store) sent(to p2p.NodeID, protocol string, message []byte) bool {
 func (c *couriers) retire(to p2p.NodeID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.queues[to]) > 0 {
+	if len(c.queues[to].queue) > 0 {
 		return false
 	}
 	delete(c.queues, to)
@@ -110,8 +148,9 @@ func (s *Store) spread(d *delivery, direct bool) {
 		s.gossip(d.topic, d.message)
 		return
 	}
+	quickest := d.topic.quickest.Load()
 	for _, peer := range d.topic.peers {
-		s.send(peer, letter{d.message, d.topic})
+		s.send(peer, letter{d.message, d.topic, !d.forAll && quickest != nil && peer != *quickest})
 	}
 }
 

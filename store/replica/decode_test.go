@@ -40,13 +40,13 @@ func FuzzDecodeBatch(f *testing.F) {
 
 func FuzzConsumeTouched(f *testing.F) {
 	d := someDelta()
-	f.Add(appendTouched(nil, d.touched(nil)))
+	f.Add(appendTouched(nil, packed(), d.touched(nil)))
 	f.Fuzz(func(t *testing.T, logged []byte) {
-		rows, err := consumeTouched(logged)
+		rows, err := consumeTouched(logged, packed())
 		if err != nil {
 			return
 		}
-		again, err := consumeTouched(appendTouched(nil, rows))
+		again, err := consumeTouched(appendTouched(nil, packed(), rows), packed())
 		if err != nil || !reflect.DeepEqual(again, rows) {
 			t.Errorf("%+v came back as %+v, %v", rows, again, err)
 		}
@@ -95,7 +95,7 @@ func FuzzReadPage(f *testing.F) {
 	page, err := cbor.Marshal(fetchReply{
 		Context: theirs.Append(nil),
 		Rows:    [][]byte{d.rows[0].Row.Append(appendKey(nil, d.rows[0].Key))},
-		Dots:    [][]byte{appendTouched(causal.AppendDot(nil, d.dot), d.touched(nil))},
+		Dots:    [][]byte{appendTouched(causal.AppendDot(nil, d.dot), new(keyList), d.touched(nil))},
 	})
 	if err != nil {
 		f.Fatal(err)

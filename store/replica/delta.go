@@ -46,10 +46,10 @@ func (d *delta) touched(rows []touched) []touched {
 	return rows
 }
 
-func appendTouched(b []byte, rows []touched) []byte {
+func appendTouched(b []byte, keys *keyList, rows []touched) []byte {
 	b = binary.AppendUvarint(b, uint64(len(rows)))
 	for _, r := range rows {
-		b = appendKey(b, r.key)
+		b = keys.append(b, r.key)
 		b = binary.AppendUvarint(b, uint64(len(r.ended)))
 		for _, d := range r.ended {
 			b = causal.AppendDot(b, d)
@@ -58,23 +58,24 @@ func appendTouched(b []byte, rows []touched) []byte {
 	return b
 }
 
-func consumeTouched(b []byte) (rows []touched, err error) {
-	err = eachTouched(b, func(key []byte, ended []causal.Dot) {
-		k, _, _ := consumeKey(key) // it has been checked
+func consumeTouched(b []byte, keys *keyList) (rows []touched, err error) {
+	err = eachTouched(b, func(key []byte, ended []causal.Dot) error {
+		k, _, err := keys.consume(key)
 		rows = append(rows, touched{k, ended})
+		return err
 	})
 	return rows, err
 }
 
 // eachTouched visits the rows of a log entry, whose keys it leaves encoded.
-func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot)) error {
+func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) error {
 	count, b, err := consumeCount(b)
 	if err != nil {
 		return err
 	}
 	for range count {
 		key := b
-		if _, b, err = cutKey(b); err != nil {
+		if _, _, _, b, err = cutKey(b); err != nil {
 			return err
 		}
 		var n int
@@ -89,7 +90,9 @@ func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot)) error {
 			}
 			ended = append(ended, d)
 		}
-		visit(key, ended)
+		if err := visit(key, ended); err != nil {
+			return err
+		}
 	}
 	return nil
 }

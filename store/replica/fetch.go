@@ -139,7 +139,7 @@ func readPage(p store.Partition, reply fetchReply, partitionOf func(store.Slot) 
 		if err != nil || !pg.theirs.Contains(dot) {
 			return nil, errMalformed
 		}
-		rows, err := consumeTouched(rest)
+		rows, err := consumeTouched(rest, new(keyList))
 		if err != nil {
 			return nil, err
 		}
@@ -245,7 +245,7 @@ func (b *pageBuilder) addRange(snapshot store.Snapshot, replica causal.Replica, 
 }
 
 func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []byte) error {
-	rows, err := consumeTouched(logged)
+	rows, err := consumeTouched(logged, packed())
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,7 @@ func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []b
 		b.reply.Rows = append(b.reply.Rows, encoded)
 		b.bytes += len(encoded) + rowOverhead
 	}
-	entry := append(causal.AppendDot(nil, dot), logged...)
+	entry := appendTouched(causal.AppendDot(nil, dot), new(keyList), rows)
 	b.bytes += 2*len(entry) + dotOverhead // in the log of dots and in the change log
 	b.reply.Dots = append(b.reply.Dots, entry)
 	return nil

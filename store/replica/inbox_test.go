@@ -33,7 +33,7 @@ func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
 		s := &Store{cfg: Config{Transport: halfReachable{dark: "dark", sent: sent}}, log: slog.New(slog.DiscardHandler)}
-		s.acks, s.couriers.queues, s.couriers.detours = acks{}, map[p2p.NodeID]chan letter{}, map[p2p.NodeID]time.Time{}
+		s.acks, s.couriers.queues, s.couriers.detours = acks{}, map[p2p.NodeID]*courier{}, map[p2p.NodeID]time.Time{}
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {
 			s.acks.add(ackTo{peer: "dark"}, number)
@@ -44,7 +44,7 @@ func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 				t.Errorf("acknowledgement %d is another", number)
 			}
 		}
-		if waiting := len(s.couriers.queues["dark"]); waiting != 2 {
+		if waiting := len(s.couriers.queues["dark"].queue); waiting != 2 {
 			t.Errorf("%d messages wait for the other, want what came while the first was under way", waiting)
 		}
 		s.cancel()

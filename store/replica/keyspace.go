@@ -79,66 +79,6 @@ func changeKey(last uint64) []byte {
 
 func metaKey(name string) []byte { return append([]byte{spaceMeta}, name...) }
 
-// appendKey encodes a key for messages and logs: slot, family, length, sort.
-func appendKey(b []byte, k store.Key) []byte {
-	b = binary.BigEndian.AppendUint16(b, uint16(k.Slot))
-	b = append(b, byte(k.Family))
-	b = binary.AppendUvarint(b, uint64(len(k.Sort)))
-	return append(b, k.Sort...)
-}
-
-// keyBytes estimates the size of encoded keys.
-func keyBytes(ks []store.Key) (n int) {
-	for _, k := range ks {
-		n += len(k.Sort) + 6
-	}
-	return n
-}
-
-func consumeKey(b []byte) (store.Key, []byte, error) {
-	sort, rest, err := cutKey(b)
-	if err != nil {
-		return store.Key{}, nil, err
-	}
-	return store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2]), Sort: string(sort)}, rest, nil
-}
-
-func cutKey(b []byte) (sort, rest []byte, err error) {
-	if len(b) < 4 {
-		return nil, nil, errMalformed
-	}
-	size, n := binary.Uvarint(b[3:])
-	if n <= 0 || size > store.MaxSort || size > uint64(len(b)-3-n) {
-		return nil, nil, errMalformed
-	}
-	b = b[3+n:]
-	return b[:size], b[size:], nil
-}
-
-func appendKeys(b []byte, ks []store.Key) []byte {
-	b = binary.AppendUvarint(b, uint64(len(ks)))
-	for _, k := range ks {
-		b = appendKey(b, k)
-	}
-	return b
-}
-
-func consumeKeys(b []byte) ([]store.Key, []byte, error) {
-	count, rest, err := consumeCount(b)
-	if err != nil {
-		return nil, nil, err
-	}
-	var ks []store.Key
-	for range count {
-		var k store.Key
-		if k, rest, err = consumeKey(rest); err != nil {
-			return nil, nil, err
-		}
-		ks = append(ks, k)
-	}
-	return ks, rest, nil
-}
-
 // consumeCount reads a number of elements, each at least one byte long. Callers let their
 // slices grow element by element instead of allocating for the number, which a malicious
 // sender could choose at will.

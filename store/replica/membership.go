@@ -70,6 +70,7 @@ func (s *Store) install(v *ring.View) error {
 	if err := s.topics.follow(next); err != nil {
 		return fmt.Errorf("topics: %w", err)
 	}
+	s.shake()
 	s.outbox.recheck()
 	s.ringChanged.raise()
 	if previous == nil {
@@ -358,6 +359,20 @@ func (s *Store) Leads(p store.Partition) bool {
 	i := slices.IndexFunc(owners, s.alive)
 	return i >= 0 && owners[i] == s.cfg.Self
 }
+
+// steadyAfter is how long catching up may take to begin, once a peer is in reach.
+const steadyAfter = 10 * time.Second
+
+// Steady reports whether all members are in reach, and neither that nor the ring is new.
+func (s *Store) Steady() bool {
+	place := s.placement.Load()
+	if place == nil || time.Since(s.started)-time.Duration(s.shaken.Load()) < steadyAfter {
+		return false
+	}
+	return !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
+}
+
+func (s *Store) shake() { s.shaken.Store(int64(time.Since(s.started))) }
 
 func (s *Store) alive(id p2p.NodeID) bool {
 	return id == s.cfg.Self || s.cfg.Members.Alive(id)

@@ -23,9 +23,10 @@ const (
 // delivery is a batch on its way to the other owners of its partitions. It accepts more
 // deltas until it is sealed, so batches grow when publishing is slow.
 type delivery struct {
-	topic *ownerSet
-	batch batch
-	size  int // bytes: estimated while open, then those of message
+	topic  *ownerSet
+	batch  batch
+	size   int  // bytes: estimated while open, then those of message
+	forAll bool // a write in it is not thrifty
 
 	message []byte        // nil while open
 	sent    time.Time     // when it was sealed
@@ -33,6 +34,7 @@ type delivery struct {
 
 	mu       sync.Mutex
 	acked    map[p2p.NodeID]bool         // who has it on disk -> whether that copy counts
+	copied   bool                        // one of these does
 	standIns map[p2p.NodeID]standInState // asked to hold it for unreachable owners
 	progress chan struct{}               // closed and replaced when copies may have changed
 }
@@ -72,6 +74,10 @@ func (d *delivery) ack(from p2p.NodeID, counts bool) (first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first = len(d.acked) == 0
+	if i := slices.Index(d.topic.owners, from); counts && i >= 0 && !d.copied {
+		d.copied = true
+		d.topic.quickest.Store(&d.topic.owners[i])
+	}
 	d.acked[from] = d.acked[from] || counts
 	d.wake()
 	return first
@@ -130,9 +136,10 @@ func newOutbox(first uint64) *outbox {
 	}
 }
 
-// add adds a delta to the open delivery of an owner set. If there is none with space, it
+// add adds the delta of a write to the open delivery of an owner set. If there is none with space, it
 // creates one and returns isNew, and the caller must see that it is spread.
-func (o *outbox) add(set *ownerSet, delta delta, size int, start func() batch) (d *delivery, isNew bool) {
+func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *delivery, isNew bool) {
+	size := int(l.bytes)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	d = o.open[set]
@@ -146,7 +153,8 @@ func (o *outbox) add(set *ownerSet, delta delta, size int, start func() batch) (
 		o.pending[o.next], o.open[set], isNew = d, d, true
 		o.order = append(o.order, d)
 	}
-	d.batch.deltas = append(d.batch.deltas, delta)
+	d.batch.deltas = append(d.batch.deltas, l.delta)
+	d.forAll = d.forAll || !l.thrifty
 	d.size += size
 	o.bytes += size
 	return d, isNew
@@ -309,7 +317,7 @@ func (s *Store) publish(group []work) {
 		if len(set.peers) == 0 {
 			continue
 		}
-		d, isNew := s.outbox.add(set, l.delta, int(l.bytes), start)
+		d, isNew := s.outbox.add(set, l, start)
 		l.delivery = d
 		if isNew {
 			fresh = append(fresh, d)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/zeebo/xxh3"
 
@@ -16,7 +17,7 @@ import (
 	"grapevine/store/ring"
 )
 
-// placement holds what this node derives from one ring view. It is immutable.
+// placement holds what this node derives from one ring view. It is immutable, but for ownerSet.quickest.
 type placement struct {
 	ring *ring.Ring
 	self p2p.NodeID
@@ -32,6 +33,8 @@ type ownerSet struct {
 	owners []p2p.NodeID // the owners except this node
 	peers  []p2p.NodeID // and the nodes that are coming to own the data
 	topic  string
+	// quickest is the owner that was the first to have a copy of the last batch; nil before that.
+	quickest atomic.Pointer[p2p.NodeID]
 }
 
 func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {

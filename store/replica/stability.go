@@ -168,7 +168,10 @@ func (w *pruning) collect(t *txn) (entries []logEntry, err error) {
 					return false
 				}
 				e := logEntry{dot: dot}
-				failed = eachTouched(value, func(_ []byte, ended []causal.Dot) { e.ended = append(e.ended, ended...) })
+				failed = eachTouched(value, func(_ []byte, ended []causal.Dot) error {
+					e.ended = append(e.ended, ended...)
+					return nil
+				})
 				entries = append(entries, e)
 				return failed == nil
 			})

@@ -125,6 +125,7 @@ type Store struct {
 	seldom     rate.Sometimes // limits warnings about peers that run a later build
 	refusals   refusals
 
+	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
 	lastLocal   atomic.Int64 // time from the start to the last client write coordinated here
 	applied     broadcast    // dots were applied
 	covered     broadcast    // this node has caught up further with a peer
@@ -145,7 +146,7 @@ func Open(cfg Config) (*Store, error) {
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
 		known: make(chan struct{}), adopting: make(chan struct{}, 1), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
-		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]chan letter{}, detours: map[p2p.NodeID]time.Time{}},
+		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval},
 		kicks:  make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
 	}

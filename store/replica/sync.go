@@ -57,6 +57,7 @@ func (s *Store) runWatch() {
 		for _, p := range s.peers() {
 			now[p] = true
 			if !before[p] {
+				s.shake()
 				s.kickSync(p)
 			}
 		}

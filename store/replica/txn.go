@@ -347,7 +347,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 		keys[i] = r.key
 	}
 	t.context(p).adding.Add(d)
-	t.batch.Put(dotKey(p, d), t.keep(appendTouched(t.bytes, rows)))
+	t.batch.Put(dotKey(p, d), t.keep(appendTouched(t.bytes, packed(), rows)))
 	t.grow(p).logged++
 	t.changes = append(t.changes, store.Change{Partition: p, Dot: d, Keys: keys})
 }

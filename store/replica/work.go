@@ -13,6 +13,7 @@ type localWrite struct {
 	write     store.Write
 	revival   *revival // of rows of a backup, instead of write
 	bytes     int64
+	thrifty   bool          // it waits for one other copy at most
 	standIn   bool          // this node does not own the partition
 	blind     bool          // and lacks writes of the client's session
 	done      chan struct{} // closed when the fields below are final

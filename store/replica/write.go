@@ -118,7 +118,8 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 		return store.Receipt{}, err
 	}
 	s.lastLocal.Store(int64(time.Since(s.started)))
-	local := newLocalWrite(p, w, size)
+	local, wanted := newLocalWrite(p, w, size), s.wantedCopies(durability)
+	local.thrifty = wanted <= 2
 	if err := s.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}
@@ -132,7 +133,6 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	if len(local.delta.rows) > 0 {
 		return s.waitCopies(ctx, receipt, local.delivery, durability)
 	}
-	wanted := s.wantedCopies(durability)
 	receipt.Copies = s.confirm(ctx, p, receipt.Dot, wanted)
 	if exists {
 		return receipt, store.ErrExists
