@@ -133,6 +133,9 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	return m.answerDNS(cfg, metrics)
 }
 
+// Shed gives back memory that the node needs only under load.
+func (m *Machine) Shed() { m.engine.Shed() }
+
 // answerDNS starts the DNS server if it is configured.
 func (m *Machine) answerDNS(cfg config.Config, metrics prometheus.Registerer) error {
 	if cfg.DNS == "" {

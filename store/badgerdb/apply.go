@@ -37,7 +37,7 @@ func (db *DB) apply(group []*store.Batch) error {
 		size += batch.Size()
 	}
 	if db.journal == nil || !db.journal.fits(size) {
-		if err := db.turn(); err != nil {
+		if err := db.turn(bufferBytes); err != nil {
 			return db.fail(err)
 		}
 	}
@@ -61,14 +61,14 @@ func (db *DB) fail(cause error) error {
 
 // turn begins the next buffer, and moves the full one to Badger meanwhile. It first waits for
 // the one before, so writers go no faster than Badger.
-func (db *DB) turn() (err error) {
+func (db *DB) turn(size int) (err error) {
 	db.moving.Wait()
 	if failure := db.failed.Load(); failure != nil {
 		return *failure
 	}
 	full, now := db.journal, db.views.latest()
 	if full == nil {
-		db.journal, err = openJournal(db.dir, now.version+1, 0)
+		db.journal, err = openJournal(db.dir, now.version+1, 0, calmBytes)
 		return err
 	}
 	db.moving.Go(func() {
@@ -80,8 +80,8 @@ func (db *DB) turn() (err error) {
 		db.badger.SetDiscardTs(db.views.moved(full.version))
 		db.rest.allow()
 	})
-	db.journal, err = openJournal(db.dir, full.version+1, full.used)
-	if err == nil {
+	db.journal, err = openJournal(db.dir, full.version+1, full.used, size)
+	if err == nil && size == bufferBytes {
 		db.journal.entries = make([]entry, 0, len(full.entries)*9/8)
 	}
 	return errors.Join(err, full.file.Close())

@@ -9,8 +9,9 @@ import (
 	"grapevine/store"
 )
 
-// bufferBytes is the size of a buffer, and of its journal.
-const bufferBytes = 8 << 20
+// bufferBytes is the size of a buffer, and of its journal. The first buffer, and the one after
+// Shed, have calmBytes.
+const bufferBytes, calmBytes = 16 << 20, 2 << 20
 
 // buffer holds the operations that will become one version of Badger, in the order of their
 // keys. It only grows, so a state of it is a number of entries. There is one writer.

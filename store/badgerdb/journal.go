@@ -46,7 +46,7 @@ type journal struct {
 }
 
 // openJournal begins the journal of a version. Badger must have the one that had the file before.
-func openJournal(dir string, version uint64, previous int) (*journal, error) {
+func openJournal(dir string, version uint64, previous, size int) (*journal, error) {
 	f, err := os.OpenFile(filepath.Join(dir, journalName(version)), os.O_WRONLY|os.O_CREATE|unix.O_DSYNC, 0o600)
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func openJournal(dir string, version uint64, previous int) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	j := &journal{buffer: newBuffer(version, make([]byte, bufferBytes)), file: f, room: int(info.Size())}
+	j := &journal{buffer: newBuffer(version, make([]byte, size)), file: f, room: int(info.Size())}
 	rand.Read(j.data[saltAt:recordHeader])
 	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], version), uint32(previous)))
 	if _, err := f.WriteAt(j.data[:j.used], 0); err != nil {
@@ -78,7 +78,7 @@ func syncDir(dir string) error {
 // fits reports whether there is room for batches whose sizes add up to size. Those of little
 // operations would leave room for more of them than a buffer can insert quickly.
 func (j *journal) fits(size int) bool {
-	return j.used+recordHeader+size <= len(j.data) && len(j.entries) < bufferBytes/64
+	return j.used+recordHeader+size <= len(j.data) && len(j.entries) < len(j.data)/64
 }
 
 // write makes batches that fit durable, and returns the state of the buffer with them.

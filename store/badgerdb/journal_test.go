@@ -54,7 +54,7 @@ func keysOf(t *testing.T, db *DB) (keys string) {
 func turnSlowly(t *testing.T, db *DB) (finish func()) {
 	t.Helper()
 	db.rest.mu.Lock()
-	must(t, db.turn())
+	must(t, db.turn(bufferBytes))
 	return func() {
 		db.rest.mu.Unlock()
 		db.moving.Wait()
@@ -144,7 +144,7 @@ func TestAViewShowsOneStateWhereverItsRowsLieAndMove(t *testing.T) {
 
 func TestManyTimesWhatABufferHoldsIsKept(t *testing.T) {
 	t.Parallel()
-	db, want := opened(t, t.TempDir()), "abcdefghijklmnopqrstuvwxyz"
+	db, want := opened(t, t.TempDir()), "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 	for _, key := range []byte(want) {
 		var b store.Batch
 		b.Put([]byte{key}, make([]byte, maxBatch-100))
@@ -226,5 +226,28 @@ func TestABadgerAtRestIsReadAndWakesToMakeRoomForMoves(t *testing.T) {
 		}
 		turnSlowly(t, db)()
 		db.rest.begin()
+	}
+}
+
+func TestSheddingGivesBackALargeBufferAndLosesNothing(t *testing.T) {
+	t.Parallel()
+	db := opened(t, t.TempDir())
+	db.Shed() // before any write
+	puts(t, db, "a")
+	turnSlowly(t, db)()
+	puts(t, db, "b")
+	db.Shed()
+	db.moving.Wait()
+	db.rest.begin()
+	if layers := db.views.latest().layers; layers != [2]layer{} || len(db.journal.data) != calmBytes || db.rest.sheds {
+		t.Errorf("holds %v and a buffer of %d bytes; still to release: %v", layers, len(db.journal.data), db.rest.sheds)
+	}
+	if tables := slices.Collect(tablesOf(db.badger)); len(tables) != 2 || tables[0].ID() != db.badger.Tables()[0].ID {
+		t.Errorf("%d tables were unmapped, want one of each buffer", len(tables))
+	}
+	crashed := copyOf(t, db.dir)
+	puts(t, db, "c")
+	if got, then, now := keysOf(t, db), keysOf(t, opened(t, crashed)), keysOf(t, opened(t, copyOf(t, db.dir))); got != "abc" || then != "ab" || now != "abc" {
+		t.Errorf("has %q; recovered %q, and %q after the next write", got, then, now)
 	}
 }

@@ -1,6 +1,7 @@
 package badgerdb
 
 import (
+	"iter"
 	"reflect"
 	"unsafe"
 
@@ -19,6 +20,19 @@ var levelsField = fieldOf[badger.DB]("lc")
 
 func levelsOf(db *badger.DB) levels {
 	return reflect.ValueOf(db).Elem().FieldByIndex(levelsField).UnsafePointer()
+}
+
+// tablesOf returns the tables of a Badger that neither compacts nor is written to.
+func tablesOf(db *badger.DB) iter.Seq[*table.Table] {
+	return func(yield func(*table.Table) bool) {
+		for _, level := range reflect.ValueOf(db).Elem().FieldByIndex(levelsField).Elem().FieldByName("levels").Seq2() {
+			for _, t := range level.Elem().FieldByName("tables").Seq2() {
+				if !yield((*table.Table)(t.UnsafePointer())) {
+					return
+				}
+			}
+		}
+	}
 }
 
 //go:linkname buildTableOptions github.com/dgraph-io/badger/v4.buildTableOptions
