@@ -276,6 +276,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Log: n.store, Rows: n.store, Leads: n.store.Leads, Lags: n.store.Lags, Hinted: n.store.Hinted, Applied: n.store.Applied,
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 		Announce:    func(done []store.Seen) { news.announce(done) },
+		Steady:      n.store.Steady,
 		PushLimit:   n.deps.PushLimit,
 		Logger:      n.log, Metrics: metrics,
 	})

@@ -1,6 +1,7 @@
 package fanout
 
 import (
+	"cmp"
 	"container/list"
 	"slices"
 	"time"
@@ -104,14 +105,14 @@ func (b *backlog) finish(it *item) {
 // written. It finishes the write's items and returns the newest of them. If there are
 // none, it returns nil and remembers the write until it is read. applied reports whether
 // the write is already in the log here.
-func (b *backlog) hear(seen store.Seen, applied func(store.Seen) bool) (last *item) {
+func (b *backlog) hear(seen store.Seen, applied func(store.Seen) bool, now time.Time) (last *item) {
 	last = b.bySeen[seen]
 	switch {
 	case last != nil:
 	case applied(seen):
-		b.settled.add(seen)
+		b.settled.add(seen, now)
 	default:
-		b.told.add(seen)
+		b.told.add(seen, now)
 	}
 	for it := last; it != nil; it = it.twin {
 		b.finish(it)
@@ -148,21 +149,18 @@ const (
 // recent is a bounded set of writes in two generations. When the newer one is full, the
 // older is dropped, so at least the newest size/2 writes are remembered.
 type recent struct {
-	young, old map[store.Seen]struct{}
-	size       int // of both together, at most
+	young, old map[store.Seen]time.Time // when each was added
+	size       int                      // of both together, at most
 }
 
 func newRecent(size int) recent { return recent{size: size} }
 
-func (r *recent) has(s store.Seen) bool {
-	if _, ok := r.young[s]; ok {
-		return true
-	}
-	_, ok := r.old[s]
-	return ok
-}
+// when returns the zero time for a write that is not in the set.
+func (r *recent) when(s store.Seen) time.Time { return cmp.Or(r.young[s], r.old[s]) }
 
-func (r *recent) add(s store.Seen) {
+func (r *recent) has(s store.Seen) bool { return !r.when(s).IsZero() }
+
+func (r *recent) add(s store.Seen, now time.Time) {
 	if r.has(s) {
 		return
 	}
@@ -170,9 +168,9 @@ func (r *recent) add(s store.Seen) {
 		r.age()
 	}
 	if r.young == nil {
-		r.young = map[store.Seen]struct{}{}
+		r.young = map[store.Seen]time.Time{}
 	}
-	r.young[s] = struct{}{}
+	r.young[s] = now
 }
 
 // age drops the older generation and begins a new one.

@@ -48,6 +48,10 @@ type Config struct {
 	// does another node's announcement of its consequences count. It is called often and
 	// must be cheap. Nil means that no write is.
 	Applied func(store.Seen) bool
+	// Steady reports whether all members have been in reach for a while, so that no write comes from
+	// the other side of a split. An announcement then counts even if it is a little ahead of its
+	// write. Nil means never.
+	Steady func() bool
 	// PartitionOf returns the partition of a slot, by which mutations are grouped into
 	// writes.
 	PartitionOf func(store.Slot) store.Partition
@@ -87,6 +91,9 @@ func (c *Config) setDefaults() {
 	if c.Applied == nil {
 		c.Applied = func(store.Seen) bool { return false }
 	}
+	if c.Steady == nil {
+		c.Steady = func() bool { return false }
+	}
 	if c.TakeOver == 0 {
 		c.TakeOver = 5 * time.Second
 	}
@@ -121,7 +128,6 @@ type Worker struct {
 	metrics *metrics
 	slots   chan struct{} // one per partition worked on
 	lanes   *crew         // goroutines of lanes and of the review, which Run waits for
-	nudged  chan struct{} // signals that a change is done: there is room, and something to announce
 	unsaved bool          // the cursor could not be saved last time
 
 	mu       sync.Mutex
@@ -139,7 +145,6 @@ func New(cfg Config) *Worker {
 	w := &Worker{
 		cfg:     cfg,
 		slots:   make(chan struct{}, cfg.InFlight),
-		nudged:  make(chan struct{}, 1),
 		lanes:   newCrew(),
 		backlog: newBacklog(),
 		queues:  map[laneID]*lane{},
@@ -198,7 +203,6 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 		case <-ctx.Done():
 		case <-appended:
 			unread = true
-		case <-w.nudged:
 		case now := <-timer.C:
 			armed = false
 			w.announce()
@@ -281,13 +285,5 @@ func (w *Worker) announce() {
 	w.mu.Unlock()
 	if len(done) > 0 {
 		w.cfg.Announce(done)
-	}
-}
-
-// nudge wakes the loop.
-func (w *Worker) nudge() {
-	select {
-	case w.nudged <- struct{}{}:
-	default:
 	}
 }

@@ -87,6 +87,8 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 			w.backlog.finish(it)
 		case it.everywhere || w.cfg.Leads(c.Partition):
 			w.enqueue(ctx, it)
+		case now.Sub(w.backlog.told.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
+			w.backlog.finish(it) // this node is only busy, and would be more so if it checked
 		default:
 			w.watch(c.Partition, now).add(it)
 		}
@@ -124,15 +126,14 @@ func (w *Worker) Done(done []store.Seen) {
 	defer w.mu.Unlock()
 	for _, seen := range done {
 		if w.cfg.Leads(seen.Partition) {
-			w.backlog.told.add(seen)
+			w.backlog.told.add(seen, now)
 			continue
 		}
-		it := w.backlog.hear(seen, w.cfg.Applied)
+		it := w.backlog.hear(seen, w.cfg.Applied, now)
 		if watched := w.waiting[seen.Partition]; watched != nil {
 			watched.hear(it, now)
 		}
 	}
-	w.nudge()
 }
 
 // takeOver enqueues items that others left undone: all items of partitions that this node
@@ -239,14 +240,13 @@ func (w *Worker) finish(items []*item) {
 			w.finished = append(w.finished, it.seen)
 		}
 	}
-	w.nudge()
 }
 
-// busy reports whether there is anything to announce, watch or save.
+// busy reports whether there is anything to finish, announce, watch or save.
 func (w *Worker) busy(saved uint64) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return len(w.finished) > 0 || len(w.waiting) > 0 || len(w.resting) > 0 || w.backlog.cursor() != saved
+	return w.backlog.len() > 0 || len(w.finished) > 0 || len(w.waiting) > 0 || w.backlog.cursor() != saved
 }
 
 // Limits of the pause after a failure. Failures with pauses below warnPause are not

@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"grapevine/store"
@@ -29,11 +30,17 @@ type outbox struct {
 	targets map[store.Partition][]*parcel // partitions with a running drain
 }
 
-// parcel holds mutations of one partition that were sent together.
+// parcel holds mutations of one partition that were sent together. They belong to the sender, who
+// waits for the result.
 type parcel struct {
-	mutations []store.Mutation
+	mutations []addressed
 	bytes     int
 	result    chan<- error
+}
+
+type addressed struct {
+	*store.Mutation
+	to store.Partition
 }
 
 func newOutbox(cfg Config, m *metrics) *outbox {
@@ -53,21 +60,20 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
 	parcels := o.split(ms)
 	results := make(chan error, len(parcels)) // buffered, so that no sender blocks
 	o.mu.Lock()
-	for p, ps := range parcels {
-		for _, one := range ps {
-			one.result = results
-		}
-		_, draining := o.targets[p]
-		o.targets[p] = append(o.targets[p], ps...)
+	for i := range parcels {
+		parcels[i].result = results
+		p := parcels[i].mutations[0].to
+		queue, draining := o.targets[p]
+		o.targets[p] = append(queue, &parcels[i])
 		if !draining {
 			o.drains.Go(func() { o.drain(ctx, p) })
 		}
 	}
 	o.mu.Unlock()
 	var failed error
-	for _, ps := range parcels {
-		for range ps {
-			failed = errors.Join(failed, <-results)
+	for range parcels {
+		if err := <-results; err != nil {
+			failed = errors.Join(failed, err)
 		}
 	}
 	return failed
@@ -77,18 +83,23 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
 func (o *outbox) wait() { o.drains.Wait() }
 
 // split groups mutations by partition into parcels that fit a write.
-func (o *outbox) split(ms []store.Mutation) map[store.Partition][]*parcel {
-	parcels := map[store.Partition][]*parcel{}
-	for _, m := range ms {
-		p := o.partitionOf(m.Key.Slot)
+func (o *outbox) split(ms []store.Mutation) []parcel {
+	order := make([]uint64, len(ms))
+	for i := range ms {
+		order[i] = uint64(o.partitionOf(ms[i].Key.Slot))<<32 | uint64(i)
+	}
+	slices.Sort(order)
+	all := make([]addressed, len(ms))
+	var parcels []parcel
+	var last *parcel
+	for i, place := range order {
+		m := addressed{&ms[uint32(place)], store.Partition(place >> 32)}
 		size := len(m.Key.Sort) + len(m.Value) + mutationBytes
-		ps := parcels[p]
-		if n := len(ps); n == 0 || len(ps[n-1].mutations) == writeMutations || ps[n-1].bytes+size > writeBytes {
-			ps = append(ps, &parcel{})
-			parcels[p] = ps
+		if last == nil || m.to != all[i-1].to || len(last.mutations) == writeMutations || last.bytes+size > writeBytes {
+			parcels = append(parcels, parcel{mutations: all[i:i]})
+			last = &parcels[len(parcels)-1]
 		}
-		last := ps[len(ps)-1]
-		last.mutations = append(last.mutations, m)
+		last.mutations = append(last.mutations, m) // within all
 		last.bytes += size
 	}
 	return parcels
@@ -155,7 +166,7 @@ func (o *outbox) write(ctx context.Context, parcels []*parcel) {
 // merge returns the mutations of parcels, with only the last one for each row.
 func merge(parcels []*parcel) []store.Mutation {
 	if len(parcels) == 1 && len(parcels[0].mutations) == 1 {
-		return parcels[0].mutations
+		return []store.Mutation{*parcels[0].mutations[0].Mutation}
 	}
 	n := 0
 	for _, p := range parcels {
@@ -166,12 +177,12 @@ func merge(parcels []*parcel) []store.Mutation {
 		for _, m := range p.mutations {
 			if i, again := at[m.Key]; again {
 				if ms[i].Op != store.Put || m.Ends == nil { // else m ends only births from before the put
-					ms[i] = m
+					ms[i] = *m.Mutation
 				}
 				continue
 			}
 			at[m.Key] = len(ms)
-			ms = append(ms, m)
+			ms = append(ms, *m.Mutation)
 		}
 	}
 	return ms

@@ -132,8 +132,8 @@ func TestAWriteIsBoundedAndOfOnePartition(t *testing.T) {
 func TestRecentForgetsTheOldest(t *testing.T) {
 	r := newRecent(2)
 	for p := range store.Partition(3) {
-		r.add(store.Seen{Partition: p})
-		r.add(store.Seen{Partition: p})
+		r.add(store.Seen{Partition: p}, time.Now())
+		r.add(store.Seen{Partition: p}, time.Now())
 	}
 	for p, want := range []bool{false, true, true} {
 		if got := r.has(store.Seen{Partition: store.Partition(p)}); got != want {
@@ -144,7 +144,7 @@ func TestRecentForgetsTheOldest(t *testing.T) {
 
 func TestRecentForgetsWhatIsTwoGenerationsOld(t *testing.T) {
 	r := newRecent(10)
-	r.add(store.Seen{Partition: 1})
+	r.add(store.Seen{Partition: 1}, time.Now())
 	r.age()
 	if !r.has(store.Seen{Partition: 1}) {
 		t.Error("forgotten after one generation")
@@ -165,7 +165,7 @@ func TestAChangeThatTheLogHoldsTwiceIsDoneOnce(t *testing.T) {
 			t.Fatal("the change has no consequences")
 		}
 	}
-	b.hear(store.Seen{Partition: 1, Dot: change.Dot}, func(store.Seen) bool { return true })
+	b.hear(store.Seen{Partition: 1, Dot: change.Dot}, func(store.Seen) bool { return true }, time.Now())
 	if b.len() != 0 || b.cursor() != 3 {
 		t.Errorf("%d left, cursor %d", b.len(), b.cursor())
 	}

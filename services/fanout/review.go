@@ -77,6 +77,8 @@ func newReview(ctx context.Context, w *Worker) (*review, error) {
 func (r *review) run(ctx context.Context) {
 	appended, stop := r.worker.cfg.Log.Appended()
 	defer stop()
+	pressing, stopPressing := r.worker.cfg.Log.Appended(paired()...)
+	defer stopPressing()
 	for ctx.Err() == nil {
 		if !r.more && len(r.looks) == 0 && r.cursor() == r.saved {
 			select {
@@ -84,14 +86,36 @@ func (r *review) run(ctx context.Context) {
 			case <-appended:
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(reviewBeat):
-			r.read(ctx)
+		if r.readFor(ctx, reviewBeat, pressing); ctx.Err() == nil {
 			r.look(ctx)
 			r.save(ctx)
 		}
 	}
+}
+
+// readFor reads the log at the end of a time, and meanwhile whenever it presses: under load it
+// has less than a beat of changes in memory.
+func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan struct{}) {
+	for over := time.After(d); ; r.read(ctx) {
+		select {
+		case <-pressing:
+		case <-over:
+			r.read(ctx)
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// paired returns the families of acts and their mirrors.
+func paired() (families []store.Family) {
+	for f := range schema.Kinds() {
+		if _, ok := pairOf(store.Key{Family: f}); ok {
+			families = append(families, f)
+		}
+	}
+	return families
 }
 
 // read reads changes until the end of the log, or until too many pairs wait.
@@ -118,15 +142,17 @@ func (r *review) note(c store.Change) {
 	if c.Dot.IsZero() || r.worker.cfg.Hinted(c.Partition) {
 		return
 	}
-	now, wait := time.Now(), r.worker.cfg.TakeOver
-	if !r.worker.cfg.Leads(c.Partition) {
-		wait *= 2 // the leader usually repairs the pair first
-	}
 	for _, k := range c.Keys {
-		if p, ok := pairOf(k); ok {
-			seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
-			r.looks = append(r.looks, look{pair: p, changed: k, seq: c.Seq, seen: seen, came: now, due: now.Add(wait)})
+		p, ok := pairOf(k)
+		if !ok {
+			continue
 		}
+		now, wait := time.Now(), r.worker.cfg.TakeOver
+		if !r.worker.cfg.Leads(c.Partition) {
+			wait *= 2 // the leader usually repairs the pair first
+		}
+		seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
+		r.looks = append(r.looks, look{pair: p, changed: k, seq: c.Seq, seen: seen, came: now, due: now.Add(wait)})
 	}
 }
 
@@ -141,6 +167,9 @@ func (r *review) look(ctx context.Context) {
 		ready = append(ready, l)
 		return true
 	})
+	if len(r.looks) == 0 {
+		r.looks = nil // a burst may have made it long
+	}
 	for chunk := range slices.Chunk(ready, reviewChunk) {
 		for _, l := range r.mend(ctx, chunk) {
 			l.due = time.Now().Add(patience * r.worker.cfg.TakeOver)

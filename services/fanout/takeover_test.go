@@ -220,6 +220,34 @@ func TestAnAnnouncementBeforeTheChangeDoesNotCount(t *testing.T) {
 	})
 }
 
+func TestAnAnnouncementAheadOfItsChangeCountsOnlyBrieflyAndWhileAllAreInReach(t *testing.T) {
+	for _, c := range []struct {
+		ahead          time.Duration
+		steady, counts bool
+	}{{time.Second, true, true}, {time.Second, false, false}, {4 * time.Second, true, false}} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			inBubble(t, func(w *world) {
+				leader := w.start(newLog(w), true, nil)
+				ann, bob := w.signUp("ann"), w.signUp("bob")
+				time.Sleep(time.Minute)
+				busy := newLog(w)
+				busy.cursors["fanout"] = w.rows.Last()
+				busy.hold(true)
+				other := w.start(busy, false, func(cfg *fanout.Config) { cfg.Steady = func() bool { return c.steady } })
+				w.follow(ann, bob)
+				relay(leader, other, c.ahead)
+				last := w.rows.Last()
+				busy.hold(false)
+				w.signUp("eve") // makes it read the log
+				time.Sleep(2 * time.Second)
+				if counted := busy.saved() >= last; counted != c.counts {
+					t.Errorf("%+v: cursor %d of %d", c, busy.saved(), last)
+				}
+			})
+		})
+	}
+}
+
 // TestAnAnnouncementCountsForAChangeThatIsHereAndUnread: a worker that is behind with the
 // log, for instance after a burst, need not repeat what others have done meanwhile.
 func TestAnAnnouncementCountsForAChangeThatIsHereAndUnread(t *testing.T) {

@@ -148,7 +148,7 @@ var mirrors = func() (of [256]store.Family) {
 // beside the account, post or channel concerned. K is the key of either. Ok is false if its
 // family has no mirrors and is none.
 func Pair(k store.Key) (source, mirror store.Key, ok bool) {
-	switch kind := kinds[k.Family]; {
+	switch kind := &kinds[k.Family]; {
 	case kind.IsMirror():
 		first, rest, _ := Split(k)
 		return keyOf(kind.Origin.of[0], rest+separator+first), k, true
