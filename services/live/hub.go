@@ -23,6 +23,7 @@ type hub struct {
 
 	mu       sync.Mutex
 	feeds    map[list]*feed
+	begun    uint64                // the last change of the log when there last was no feed
 	dirty    []*feed               // to be read by this node
 	failed   []*feed               // to be read again at the next beat
 	unplaced []*feed               // without a host
@@ -39,6 +40,7 @@ type hub struct {
 
 	work    chan struct{} // signals dirty feeds to a worker
 	placing chan struct{} // signals feeds without a host
+	first   chan struct{} // signals that there is a feed again
 	drained chan struct{} // closed when the service drains
 	running sync.WaitGroup
 }
@@ -48,7 +50,7 @@ func newHub(cfg Config, m *metrics) *hub {
 		cfg: cfg, metrics: m,
 		feeds: map[list]*feed{}, peers: map[string]*peer{}, avoid: map[string]time.Time{}, sessions: map[string]*session{},
 		counted: map[string]causal.Dot{},
-		work:    make(chan struct{}, workers), placing: make(chan struct{}, 1), drained: make(chan struct{}),
+		work:    make(chan struct{}, workers), placing: make(chan struct{}, 1), first: make(chan struct{}, 1), drained: make(chan struct{}),
 	}
 }
 
@@ -66,8 +68,7 @@ func (h *hub) run(ctx context.Context) {
 	for range workers {
 		h.running.Go(func() { h.readLists(ctx) })
 	}
-	last := h.cfg.Store.Last() // before any list is read
-	h.running.Go(func() { h.followLog(ctx, last) })
+	h.running.Go(func() { h.followLog(ctx) })
 	tick := time.NewTicker(beat)
 	defer tick.Stop()
 	for ctx.Err() == nil {
@@ -131,6 +132,10 @@ func (h *hub) feed(l list) *feed {
 	f := h.feeds[l]
 	if f != nil {
 		return f
+	}
+	if len(h.feeds) == 0 {
+		h.begun = h.cfg.Store.Last() // before any list is read
+		tell(h.first)
 	}
 	f = &feed{list: l, since: h.cfg.Now()}
 	h.feeds[l] = f
@@ -319,11 +324,22 @@ func (h *hub) read(ctx context.Context, f *feed) error {
 	return nil
 }
 
-// followLog wakes the feeds of this node as its change log grows beyond a position.
-func (h *hub) followLog(ctx context.Context, after uint64) {
+// followLog wakes the feeds of this node as its change log grows. While there are none, it sleeps.
+func (h *hub) followLog(ctx context.Context) {
 	appended, stop := h.cfg.Store.Appended()
 	defer stop()
-	for ctx.Err() == nil {
+	for after := uint64(0); ctx.Err() == nil; {
+		h.mu.Lock()
+		followed := len(h.feeds) > 0
+		after = max(after, h.begun)
+		h.mu.Unlock()
+		if !followed {
+			select {
+			case <-ctx.Done():
+			case <-h.first:
+			}
+			continue
+		}
 		changes, err := h.cfg.Store.Changes(ctx, after, logChunk)
 		var again <-chan time.Time
 		if err != nil && ctx.Err() == nil {
