@@ -38,7 +38,7 @@ type Config struct {
 	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that keep each piece of data. The first node sets it for the whole cluster, for good."`
 
 	PartitionBits int `name:"partition-bits" default:"8" placeholder:"B" help:"The data is split into 2^B partitions. The first node sets this for the whole cluster, for good."`
-	MaxInFlight   int `name:"max-in-flight" default:"1024" placeholder:"N" help:"Maximum number of concurrent requests; more are asked to retry later."`
+	MaxInFlight   int `name:"max-in-flight" default:"2048" placeholder:"N" help:"Maximum number of concurrent requests; more are asked to retry later."`
 	MaxStreams    int `name:"max-streams" default:"16384" placeholder:"N" help:"Maximum number of open live streams; more are sent to other nodes."`
 
 	DrainSeconds int `name:"drain-seconds" default:"2" placeholder:"N" help:"Time for which a node that is told to stop keeps serving while /readyz and DNS report it as not ready, so that clients can move to other nodes. Set it higher than the interval of your load balancer's health checks. A node that is alone stops at once."`
@@ -121,7 +121,7 @@ const (
 func Default(data string) Config {
 	return Config{
 		Data: data, HTTP: "127.0.0.1:0", P2P: "127.0.0.1:0", Gossip: "127.0.0.1:0",
-		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 1024, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, MaxMegapixels: 50,
+		Weight: 100, Copies: 3, PartitionBits: 8, MaxInFlight: 2048, MaxStreams: 16384, FileCache: 1024, MaxUploadMB: 100, MaxMegapixels: 50,
 		BackupEvery: 24 * time.Hour, BackupKeep: 7, DNSName: "grapevine.", LogLevel: "info", LogFormat: "text",
 	}
 }

@@ -24,6 +24,9 @@ const (
 	// crowded is the share of the limit above which no client gets more than its fair
 	// share. The rest is reserved for clients with few requests.
 	crowded = 0.75
+	// forReads is the share of the limit that writes leave free. They wait for disks and other
+	// nodes, and would otherwise take all places.
+	forReads = 0.125
 )
 
 // verdict is the admission decision for a request.
@@ -57,10 +60,10 @@ func newAdmission(most int) *admission {
 }
 
 // enter decides on a request of a client, and counts it if it is admitted.
-func (a *admission) enter(client string) verdict {
+func (a *admission) enter(client string, writes bool) verdict {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	v := a.judge(client)
+	v := a.judge(client, writes)
 	if v != admitted {
 		a.shed[v]++
 		return v
@@ -73,8 +76,12 @@ func (a *admission) enter(client string) verdict {
 
 // judge admits a client without requests in flight if there is any capacity. A client
 // that has some gets at most an equal share while the node is busy.
-func (a *admission) judge(client string) verdict {
-	if float64(a.inside) >= math.Floor(a.limit) {
+func (a *admission) judge(client string, writes bool) verdict {
+	places := math.Floor(a.limit)
+	if writes {
+		places -= math.Floor(forReads * a.limit)
+	}
+	if float64(a.inside) >= places {
 		return full
 	}
 	mine, others := a.clients[client], len(a.clients)

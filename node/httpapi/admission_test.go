@@ -20,7 +20,7 @@ func flood(a *admission, now *time.Time, rounds, capacity, offered int) (took ti
 	for range rounds {
 		var inside []string
 		for i := range offered {
-			if who := fmt.Sprint("client ", i); a.enter(who) == admitted {
+			if who := fmt.Sprint("client ", i); a.enter(who, false) == admitted {
 				inside = append(inside, who)
 			}
 		}
@@ -71,27 +71,52 @@ func TestOneClientCannotKeepTheOthersOut(t *testing.T) {
 	t.Parallel()
 	a := newAdmission(100)
 	greedy := 0
-	for a.enter("greedy") == admitted {
+	for a.enter("greedy", false) == admitted {
 		greedy++
 	}
 	if greedy != 75 {
 		t.Errorf("one client gets %d of 100 places", greedy)
 	}
 	for i := range 25 {
-		if v := a.enter(fmt.Sprint("modest ", i)); v != admitted {
+		if v := a.enter(fmt.Sprint("modest ", i), false); v != admitted {
 			t.Fatalf("the client %d of one request is answered %v", i, v)
 		}
 	}
-	if v := a.enter("late"); v != full {
+	if v := a.enter("late", false); v != full {
 		t.Errorf("beyond the limit: %v", v)
 	}
 	for range 5 {
 		a.leave("modest 0", time.Millisecond, true, time.Unix(0, 0))
-		if v := a.enter("greedy"); v != unfair {
+		if v := a.enter("greedy", false); v != unfair {
 			t.Errorf("the greedy one gets a freed place: %v", v)
 		}
-		if v := a.enter("modest 0"); v != admitted {
+		if v := a.enter("modest 0", false); v != admitted {
 			t.Errorf("the modest one does not: %v", v)
+		}
+	}
+}
+
+func TestAFloodOfWritesLeavesPlacesForReads(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, func(c *Config) { c.MaxInFlight = 16 })
+	writers := 0
+	for a.admission.enter(fmt.Sprint("writer ", writers), true) == admitted {
+		writers++
+	}
+	if rec := send(a, "PATCH", "/v1/users/me", `{"bio":"one more"}`, asAlice...); writers != 14 || rec.Code != 503 || rec.Header().Get("Retry-After") == "" {
+		t.Errorf("after %d writes another has status %d", writers, rec.Code)
+	}
+	if rec := send(a, "GET", "/v1/users/@alice", "", asAlice...); rec.Code != 200 {
+		t.Errorf("a read has status %d", rec.Code)
+	}
+}
+
+func TestAThousandWritesOfOneAccountAreTakenAtOnce(t *testing.T) {
+	t.Parallel()
+	a := newAdmission(DefaultMaxInFlight)
+	for i := range 1000 {
+		if v := a.enter("an app", true); v != admitted {
+			t.Fatalf("write %d is answered %v", i, v)
 		}
 	}
 }
@@ -100,7 +125,7 @@ func TestAClientWithMoreThanItsShareIsToldSoAndTheOperatorGetsIn(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.MaxInFlight = 4 })
 	for range 3 {
-		if v := a.admission.enter("192.0.2.1"); v != admitted { // where httptest's requests are from
+		if v := a.admission.enter("192.0.2.1", false); v != admitted { // where httptest's requests are from
 			t.Fatalf("a place is refused: %v", v)
 		}
 	}

@@ -95,7 +95,7 @@ type Config struct {
 
 // Defaults and bounds of the API.
 const (
-	DefaultMaxInFlight = 1024
+	DefaultMaxInFlight = 2048
 	DefaultTimeout     = 10 * time.Second
 	MaxBody            = 64 << 10 // bytes of a request body
 	MaxHeader          = 32 << 10 // bytes of a request's line and headers

@@ -38,11 +38,11 @@ func (x *exchange) admit() (leave func(), f *fault) {
 	if who == "" {
 		who = x.clientAddress()
 	}
-	door := x.api.admission
+	door, writes := x.api.admission, x.r.Method != http.MethodGet && x.r.Method != http.MethodHead
 	if isLease(x.r) {
-		door = x.api.leases
+		door, writes = x.api.leases, false // nothing else comes in there
 	}
-	switch door.enter(who) {
+	switch door.enter(who, writes) {
 	case full:
 		return nil, tooBusy()
 	case unfair:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"reflect"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -15,9 +16,21 @@ import (
 // PostSpan is the input of every list of posts.
 type PostSpan struct {
 	Paging
-	Since   time.Time `query:"since" doc:"Only posts created at this time or later."`
-	Until   time.Time `query:"until" doc:"Only posts created before this time."`
+	Since   timeParam `query:"since" doc:"Only posts created at this time or later."`
+	Until   timeParam `query:"until" doc:"Only posts created before this time."`
 	Replies string    `query:"replies" enum:"true,false" doc:"true: only replies. false: no replies."`
+}
+
+// timeParam is a time in a query. Huma goes through all methods of a parameter's type for each
+// request, and those of time.Time would take a twentieth of a page.
+type timeParam struct{ at time.Time }
+
+// Receiver implements huma.ParamWrapper.
+func (p *timeParam) Receiver() reflect.Value { return reflect.ValueOf(&p.at).Elem() }
+
+// Schema implements huma.SchemaProvider.
+func (timeParam) Schema(r huma.Registry) *huma.Schema {
+	return huma.SchemaFromType(r, reflect.TypeFor[time.Time]())
 }
 
 // AuthorFilter is the additional input of lists with posts by many authors.
@@ -38,7 +51,7 @@ type PostFilter struct {
 }
 
 func (s PostSpan) filter(author, tag string) social.PostFilter {
-	f := social.PostFilter{Author: author, Tag: tag, Since: s.Since, Until: s.Until}
+	f := social.PostFilter{Author: author, Tag: tag, Since: s.Since.at, Until: s.Until.at}
 	if s.Replies != "" {
 		replies := s.Replies == "true"
 		f.Replies = &replies

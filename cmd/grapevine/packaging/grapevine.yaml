@@ -61,7 +61,7 @@
 #partition-bits: 8
 
 # Maximum number of concurrent requests; more are asked to retry later.
-#max-in-flight: 1024
+#max-in-flight: 2048
 
 # Maximum number of open live streams; more are sent to other nodes.
 #max-streams: 16384
