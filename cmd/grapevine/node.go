@@ -72,11 +72,7 @@ func (v *nodeVerb) Run(c *console) error {
 	if self, err := os.Executable(); err == nil {
 		cfg.Converter = []string{self, "convert-picture"}
 	}
-	if os.Getenv("GOGC") == "" {
-		pacing, stop := context.WithCancel(ctx)
-		defer stop()
-		go paceCollector(pacing)
-	}
+	addThreads()
 	// A fifth of what the service or container may use is left for what is not Go's heap.
 	if _, err := memlimit.Set(memlimit.WithRatio(0.8)); err != nil {
 		log.Warn("the memory limit of this service or container is not known; set GOMEMLIMIT to four fifths of it", "error", err)
@@ -89,6 +85,9 @@ func (v *nodeVerb) Run(c *console) error {
 	}
 	if err != nil {
 		return &hinted{fmt.Errorf("starting the node: %w", err), "fix the problem and start it again; --log-level debug shows more"}
+	}
+	if os.Getenv("GOGC") == "" {
+		go paceMemory(ctx, n.Shed)
 	}
 	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
 		return fmt.Errorf("running the node: %w", err)

@@ -158,7 +158,7 @@ func (s *Service) loadFigures(spare int64) (figuresOfLoad, error) {
 	return figuresOfLoad{
 		uptime: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
 		served: requests.count, inside: requests.seconds, queued: queue.count, waited: queue.seconds,
-		cpu: f.sum("process_cpu_seconds_total"), cores: float64(runtime.GOMAXPROCS(0)),
+		cpu: f.sum("process_cpu_seconds_total"), cores: float64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())),
 		inFlight: f.sum("grapevine_http_requests_in_flight"), limit: f.sum("grapevine_http_concurrency_limit"),
 		used: float64(engine.DiskBytes), free: float64(engine.FreeBytes), spare: float64(spare),
 	}, nil

@@ -113,7 +113,7 @@ func (s *Studio) Prepare(ctx context.Context, kind string, file io.ReadSeeker, s
 		return Picture{}, tooManyPixels(m.Width, m.Height, most)
 	}
 	// No more are at work than there are processors.
-	need := max(int64(m.Width)*int64(m.Height)*int64(m.bytes), s.memory/int64(runtime.GOMAXPROCS(0)))
+	need := max(int64(m.Width)*int64(m.Height)*int64(m.bytes), s.memory/int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
 	if err := s.room.Acquire(ctx, need); err != nil {
 		return Picture{}, fmt.Errorf("wait for other pictures: %w", err)
 	}

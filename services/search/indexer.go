@@ -88,7 +88,7 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	x := &Indexer{
-		cfg: cfg, turns: make(chan struct{}, 2*runtime.GOMAXPROCS(0)), kicked: make(chan struct{}, 1),
+		cfg: cfg, turns: make(chan struct{}, 2*min(runtime.GOMAXPROCS(0), runtime.NumCPU())), kicked: make(chan struct{}, 1),
 		indexed: map[store.Partition]bool{}, held: map[store.Partition]*heldKeys{},
 	}
 	x.taken.Store(unbegun)

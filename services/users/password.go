@@ -51,7 +51,7 @@ type hasher struct {
 
 func newHasher(cfg Config) (*hasher, error) {
 	if cfg.HashParallel == 0 {
-		cfg.HashParallel = runtime.GOMAXPROCS(0)
+		cfg.HashParallel = min(runtime.GOMAXPROCS(0), runtime.NumCPU())
 	}
 	if cfg.HashWaiting == 0 {
 		cfg.HashWaiting = defaultWaiting

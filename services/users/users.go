@@ -63,7 +63,7 @@ type Config struct {
 	Policy Policy
 	// Mail is needed for e-mail addresses and resets.
 	Mail Mail
-	// HashParallel bounds the passwords hashed at once. 0 means GOMAXPROCS.
+	// HashParallel bounds the passwords hashed at once. 0 means one for each core.
 	HashParallel int
 	// HashWaiting bounds the requests that wait to hash a password; further ones are
 	// refused as Overloaded. 0 means 256.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -16,14 +18,26 @@ const (
 	busyGarbage, calmGarbage = 96 << 20, 16 << 20
 	// busyObjects is the number of allocations in a second from which a node is busy.
 	busyObjects = 100_000
-	// restAfter is the number of calm seconds after which memory is given back. Badger has let go
-	// of its buffers by then.
-	restAfter = 18
+	// shedAfter is the number of calm seconds after which the node lets go of what it needed under
+	// load, and restAfter that after which the system gets it back.
+	shedAfter, restAfter = 12, 22
 )
 
-// paceCollector lets a small heap grow while the node is busy, where collecting it many
-// times a second would take a fifth of the processor time. It returns when ctx ends.
-func paceCollector(ctx context.Context) {
+// leastThreads is the GOMAXPROCS of a machine with fewer cores. A sync of the disk, or a fault of a
+// mapped table, keeps its thread from other work for a while, and of two that is half the node.
+const leastThreads = 4
+
+// addThreads sets leastThreads, unless the operator or a limit of the container has set GOMAXPROCS.
+func addThreads() {
+	if cores := runtime.NumCPU(); cores < leastThreads && cores == runtime.GOMAXPROCS(0) && os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(leastThreads)
+	}
+}
+
+// paceMemory lets a small heap grow while the node is busy, where collecting it many times a
+// second would take a fifth of the processor time, and gives memory back when it is calm. It
+// returns when ctx ends.
+func paceMemory(ctx context.Context, shed func()) {
 	heap := []metrics.Sample{{Name: "/gc/heap/allocs:objects"}, {Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/objects:bytes"}}
 	var objects, live uint64
 	for calm := restAfter - 1; ; calm++ {
@@ -39,6 +53,9 @@ func paceCollector(ctx context.Context) {
 		if objects = heap[0].Value.Uint64(); live != heap[1].Value.Uint64() {
 			live = heap[1].Value.Uint64()
 			debug.SetGCPercent(max(leastPercent, int(100*busyGarbage/max(live, 16<<20))))
+		}
+		if calm == shedAfter {
+			shed()
 		}
 		if calm == restAfter || calm > restAfter && heap[2].Value.Uint64() > live+max(calmGarbage, live/2) {
 			debug.FreeOSMemory()
