@@ -146,7 +146,12 @@ func TestANodeThatIsGivenOtherCopiesOrPartitionsThanItsClusterHasSaysThatTheyHav
 
 // BenchmarkPosts measures posts through HTTP with two durable copies, by 64
 // clients over three nodes of one process.
-func BenchmarkPosts(b *testing.B) {
+func BenchmarkPosts(b *testing.B) { benchmarkPosts(b, 0) }
+
+// BenchmarkPostsToHomes is BenchmarkPosts for clients that all follow one another.
+func BenchmarkPostsToHomes(b *testing.B) { benchmarkPosts(b, 63) }
+
+func benchmarkPosts(b *testing.B, followers int) {
 	b.ReportAllocs()
 	ready := machines(b, 3)
 	const clients = 64
@@ -160,6 +165,13 @@ func BenchmarkPosts(b *testing.B) {
 			b.Fatal(err)
 		}
 		tokens = append(tokens, account.Session.Token)
+	}
+	for i, token := range tokens {
+		for n := range followers {
+			if err := client.New("http://"+ready[0].HTTP, client.WithToken(token)).Follow(b.Context(), client.Me, fmt.Sprint("@user_", (i+n+1)%clients)); err != nil {
+				b.Fatal(err)
+			}
+		}
 	}
 	body := fmt.Appendf(nil, `{"text":%q}`, bytes.Repeat([]byte("a text of some length "), 6))
 	var left atomic.Int64

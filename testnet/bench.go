@@ -53,7 +53,7 @@ func measure(ctx context.Context, o *options, c *cluster.Cluster, running bool) 
 	}
 	cfg := bench.Config{
 		Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Dir: c.Dir(), Floor: []string{"floor"}, Gateway: []string{"gateway"},
-		Peers: o.peers, Files: o.files, Large: o.large, Keys: o.keys,
+		Only: o.only, Peers: o.peers, Files: o.files, Large: o.large, Keys: o.keys,
 		Kill: func(index int) error { return c.Kill(s.Nodes[index-1]) },
 		Say:  func(what string) { fmt.Fprintln(o.stderr, what) },
 	}

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
+	"grapevine/testnet/internal/bench"
 	"grapevine/testnet/internal/cluster"
 )
 
@@ -74,6 +76,7 @@ type options struct {
 	duration time.Duration
 	rounds   int
 	clients  int
+	only     []string
 	peers    bool
 	files    bool
 	large    int
@@ -126,6 +129,15 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
 	f.IntVar(&o.rounds, "rounds", 3, "rounds; the median counts")
 	f.IntVar(&o.clients, "clients", 64, "clients, each with a connection of its own")
+	f.Func("only", "measure only these `parts`, of "+strings.Join(bench.Parts(), ","), func(list string) error {
+		o.only = strings.Split(list, ",")
+		for _, name := range o.only {
+			if !slices.Contains(bench.Parts(), name) {
+				return fmt.Errorf("%q is none of %s", name, strings.Join(bench.Parts(), ", "))
+			}
+		}
+		return nil
+	})
 	f.BoolVar(&o.peers, "peers", false, "also measure etcd, and PostgreSQL with Redis (Debian: etcd-server, postgresql, redis-server); with -files, nginx and versitygw")
 	f.BoolVar(&o.files, "files", false, "measure files instead, through S3 too")
 	f.IntVar(&o.large, "large", 512, "with -files, `MiB` of the large file; 5120 needs 15 GB of disk")

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -43,6 +44,7 @@ type Config struct {
 	Dir      string        // for temporary data of the storage floors
 	Floor    []string      // arguments that make this program call Serve
 	Gateway  []string      // arguments that make it call peers.ServeGateway
+	Only     []string      // of Parts; none means all
 	Peers    bool          // also measure etcd, PostgreSQL and Redis, or nginx and versitygw
 	Files    bool          // measure files, and not posts
 	Large    int           // MiB of the large one
@@ -123,15 +125,38 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 			return report, err
 		}
 	}
-	for _, part := range []struct {
-		name string
-		run  func(context.Context) error
-	}{{"prepare", b.prepare}, {"rates", b.rates}, {"extremes", b.extremes}, {"crowd", b.crowd}, {"jobs", b.jobs}, {"lag", b.lag}, {"delivery", b.delivery}, {"idleness", b.idle}, {"failover", b.failover}} {
-		if err := part.run(ctx); err != nil {
+	if err := b.prepare(ctx); err != nil {
+		return b.report, fmt.Errorf("bench: prepare: %w", err)
+	}
+	for _, part := range parts() {
+		if len(b.Only) > 0 && !slices.Contains(b.Only, part.name) {
+			continue
+		}
+		if err := part.run(b, ctx); err != nil {
 			return b.report, fmt.Errorf("bench: %s: %w", part.name, err)
 		}
 	}
 	return b.report, nil
+}
+
+type part struct {
+	name string
+	run  func(*bench, context.Context) error
+}
+
+func parts() []part {
+	return []part{
+		{"rates", (*bench).rates}, {"extremes", (*bench).extremes}, {"crowd", (*bench).crowd}, {"jobs", (*bench).jobs},
+		{"lag", (*bench).lag}, {"delivery", (*bench).delivery}, {"idleness", (*bench).idle}, {"failover", (*bench).failover},
+	}
+}
+
+// Parts returns the names for Config.Only, in the order in which the parts are measured.
+func Parts() (names []string) {
+	for _, p := range parts() {
+		names = append(names, p.name)
+	}
+	return names
 }
 
 // person is an account with posts of its own.

@@ -28,9 +28,12 @@ type posting struct {
 	sustained []float64 // posts a second, until they were in the homes and in the search index
 }
 
-func (b *bench) posting(name string, clients int, people []person) *posting {
-	p := &posting{series: overMany(name, clients, b.addrs(), by(people, writePost), b.copied)}
-	accept := p.run
+func (b *bench) posts(name string, clients int, people []person) *series {
+	return overMany(name, clients, b.addrs(), by(people, writePost), b.copied)
+}
+
+func (b *bench) posting(s *series) *posting {
+	p, accept := &posting{series: s}, s.run
 	p.run = func(ctx context.Context, d time.Duration) (o loadgen.Outcome, err error) {
 		before, err := b.calm(ctx, 0)
 		if err != nil {
@@ -59,18 +62,39 @@ func (p *posting) cost(goal float64) Line {
 // extremes measures the posts of a lone client, and of more clients than a node serves at
 // once.
 func (b *bench) extremes(ctx context.Context) error {
-	lone := b.posting("posts of one client", 1, b.people)
+	lone := b.posting(b.posts("posts of one client", 1, b.people))
 	floor := b.engine("a round trip, and a synced write on two disks", b.twice)
 	floor.goal = goalLone
-	many, most := b.posting("posts of 256 clients", 256, b.people), b.posting("posts of 1000 clients", 1000, b.people)
+	reads := overMany("  reads of home by one more client", 1, b.addrs(), by(b.people, readHome), nil)
+	many, most := b.posting(b.posts("posts of 256 clients", 256, b.people)), b.posting(b.posts("posts of 1000 clients", 1000, b.people).with(reads))
 	if err := b.interleave(ctx, lone.series, floor, many.series, most.series); err != nil {
 		return err
 	}
 	b.report.rates(lone.series, floor)
 	b.report.add(lone.cost(goalLoneCPU))
-	b.report.rates(many.series)
-	b.report.rates(most.series)
+	refused := 0
+	for _, s := range []*series{many.series, most.series, reads} {
+		b.report.rates(s)
+		refused += s.median().Refused
+	}
+	b.report.add(Line{What: "  refused", Value: float64(refused), Unit: "requests", Goal: "<= 0", Met: refused == 0})
 	return nil
+}
+
+// with makes each round of a series measure another at the same time.
+func (s *series) with(other *series) *series {
+	alone := s.run
+	s.run = func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+		var aside errgroup.Group
+		aside.Go(func() error {
+			o, err := other.run(ctx, d)
+			other.got = append(other.got, o)
+			return err
+		})
+		o, err := alone(ctx, d)
+		return o, errors.Join(err, aside.Wait())
+	}
+	return s
 }
 
 // twice measures one client that asks a bare handler, and then commits to two Badgers at

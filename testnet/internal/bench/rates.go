@@ -139,7 +139,7 @@ func (b *bench) rates(ctx context.Context) error {
 		request := render("GET", path, "", nil)
 		return func(int, int) []byte { return request }
 	}
-	posts := b.posting("posts", b.Clients, b.people)
+	posts := b.posting(b.posts("posts", b.Clients, b.people))
 	group := b.engine("Badger, one group-committed post a commit", grouped)
 	group.goal = goalPosts
 	single := b.engine("Badger, one synced transaction a post", bare)
@@ -211,7 +211,7 @@ func (b *bench) crowd(ctx context.Context) error {
 	if _, err := b.calm(ctx, min(3*b.Duration, reviewTime)); err != nil {
 		return err
 	}
-	posts := b.posting(fmt.Sprintf("posts, each to the homes of %d", degree), b.Clients, people)
+	posts := b.posting(b.posts(fmt.Sprintf("posts, each to the homes of %d", degree), b.Clients, people))
 	homes := b.over(fmt.Sprintf("reads of home, of %d authors", degree), b.addrs(), by(people, readHome), nil)
 	listed, shown := b.lists(len(people))
 	if err := b.interleave(ctx, slices.Concat([]*series{posts.series, homes}, listed, shown)...); err != nil {
