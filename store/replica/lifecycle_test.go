@@ -453,6 +453,19 @@ func TestAPeerThatSendsGarbageGoesUnread(t *testing.T) {
 	})
 }
 
+func TestANodeThatGoesUnreadFindsThePeersUnavailable(t *testing.T) {
+	simulate(t, 2, lan, func(c *cluster) {
+		for range 100 {
+			c.net.Inject(id(1), id(0), "replica/read", []byte("garbage"))
+		}
+		time.Sleep(time.Second)
+		ctx := store.WithRequest(c.t.Context(), &store.Request{Consistency: store.Quorum})
+		if _, err := c.on(id(1)).Get(ctx, key(1, "k")); !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("a read that needs the peer: %v", err)
+		}
+	})
+}
+
 // TestASessionSeesItsEarlierWritesToo uses an owner that was cut off: it gets the newest
 // batch immediately, but what it missed only by anti-entropy.
 func TestASessionSeesItsEarlierWritesToo(t *testing.T) {

@@ -101,6 +101,9 @@ func localError(err error) error {
 		if remote.Code == p2p.CodeUnsupported { // its build lacks the handler, or has not registered it yet
 			return errNotServing
 		}
+		if remote.Code == errShunned.Code { // it has done nothing, so another may be asked
+			return errNotServing
+		}
 		if known := wireErrors[remote.Code]; known != nil {
 			return known
 		}
