@@ -18,10 +18,11 @@ func TestAnEdgeNodeServesByAskingAndNobodyMissesIt(t *testing.T) {
 		c.edges = map[p2p.NodeID]bool{edge: true}
 		c.start(edge)
 		c.settle()
-		if receipt := c.write(ctx, edge, put(key(1, "a"), "written at the edge")); receipt.Copies != 2 {
+		if receipt := c.write(ctx, edge, put(key(1, "a"), "written at the edge")); receipt.Copies < 2 { // both others may answer at once
 			t.Errorf("%d copies", receipt.Copies)
 		}
 		c.write(ctx, id(1), put(key(1, "b"), "written at an owner"))
+		c.settle() // without a session, the third owner may not have it yet
 		for sort, want := range map[string]string{"a": "written at the edge", "b": "written at an owner"} {
 			if got := c.value(ctx, edge, key(1, sort)); got != want {
 				t.Errorf("the edge reads %q", got)
