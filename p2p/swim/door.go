@@ -49,18 +49,20 @@ func (d *door) enter(from netip.Prefix) (leave func()) {
 // acceptStreams accepts streams until the transport stops.
 func (t *transport) acceptStreams() {
 	for {
-		select {
-		case conn := <-t.NetTransport.StreamCh():
-			leave := t.door.enter(prefixOf(conn.RemoteAddr()))
-			if leave == nil {
-				t.metrics.refused.WithLabelValues(refusedCrowd).Inc()
-				_ = conn.Close()
-				continue
+		conn, err := t.tcp.Accept()
+		if err != nil {
+			if !t.recovers(err) {
+				return
 			}
-			t.wg.Go(func() { t.admit(conn, leave) })
-		case <-t.stopped:
-			return
+			continue
 		}
+		leave := t.door.enter(prefixOf(conn.RemoteAddr()))
+		if leave == nil {
+			t.metrics.refused.WithLabelValues(refusedCrowd).Inc()
+			_ = conn.Close()
+			continue
+		}
+		t.wg.Go(func() { t.admit(conn, leave) })
 	}
 }
 
@@ -99,7 +101,7 @@ func (t *transport) closeAtStop(conn net.Conn) (cancel func() bool) {
 	return context.AfterFunc(t.ctx, func() { _ = conn.Close() })
 }
 
-// open decrypts a packet in place. It returns false if the packet must be dropped.
+// open replaces the content of a packet by a decrypted copy. It returns false if the packet must be dropped.
 func (t *transport) open(p *memberlist.Packet) bool {
 	plain, err := t.sealer.open(p.Buf, aboutPacket())
 	if err != nil {

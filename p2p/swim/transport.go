@@ -5,31 +5,39 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log"
 	"log/slog"
+	"math"
 	"net"
 	"net/netip"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"golang.org/x/time/rate"
 )
 
-// bindAttempts bounds the attempts to bind a free port: one that the kernel picks for TCP
-// may be in use for UDP.
-const bindAttempts = 10
+const (
+	// bindAttempts bounds the attempts to bind a free port: one that the kernel picks for TCP
+	// may be in use for UDP.
+	bindAttempts = 10
+	packetQueue  = 2 << 20               // bytes of packets that the kernel is asked to keep
+	listenPause  = 50 * time.Millisecond // after a failure, such as a lack of file descriptors
+)
 
 var errBlocked = errors.New("swim: peer is blocked")
 
-// transport wraps memberlist's NetTransport. It sets the advertised address, encrypts all
+// transport is memberlist's network. It sets the advertised address, encrypts all
 // traffic, and filters it for fault injection. Packets are blocked at both ends. The
 // sender of an incoming stream is unknown, so streams are blocked only where they are
-// dialled.
+// dialled. Memberlist's own transport allocates 64 KiB for each packet, which would be
+// most of the garbage of an idle node.
 type transport struct {
-	*memberlist.NetTransport
 	transportConfig
+	tcp       *net.TCPListener
+	udp       *net.UDPConn
 	advertise netip.AddrPort
 	door      door
+	failing   rate.Sometimes
 	packets   chan *memberlist.Packet
 	streams   chan net.Conn
 	stopped   chan struct{}
@@ -49,34 +57,37 @@ type transportConfig struct {
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
 
 func newTransport(listen netip.AddrPort, c transportConfig) (*transport, error) {
-	config := &memberlist.NetTransportConfig{
-		BindAddrs: []string{listen.Addr().String()},
-		BindPort:  int(cmp.Or(listen.Port(), c.port)),
-		Logger:    log.New(newLogWriter(c.log), "", 0),
-	}
-	var inner *memberlist.NetTransport
-	var err error
-	for range bindAttempts {
-		if inner, err = memberlist.NewNetTransport(config); err == nil || listen.Port() != 0 {
-			break
-		}
-		config.BindPort = 0
-	}
-	if err != nil {
-		return nil, fmt.Errorf("listen on %s: %w", listen, err)
-	}
 	t := &transport{
-		NetTransport:    inner,
 		transportConfig: c,
-		advertise:       netip.AddrPortFrom(listen.Addr(), uint16(inner.GetAutoBindPort())),
 		door:            door{place: map[netip.Prefix]int{}},
+		failing:         rate.Sometimes{Interval: warnInterval},
 		packets:         make(chan *memberlist.Packet),
 		streams:         make(chan net.Conn),
 		stopped:         make(chan struct{}),
 	}
-	t.wg.Go(t.filter)
+	err := t.bind(listen.Addr(), cmp.Or(listen.Port(), c.port))
+	for attempt := 1; err != nil && listen.Port() == 0 && attempt < bindAttempts; attempt++ {
+		err = t.bind(listen.Addr(), 0)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("listen on %s: %w", listen, err)
+	}
+	t.wg.Go(t.receivePackets)
 	t.wg.Go(t.acceptStreams)
 	return t, nil
+}
+
+// bind listens on one port for streams and packets.
+func (t *transport) bind(ip netip.Addr, port uint16) (err error) {
+	if t.tcp, err = net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.AddrPortFrom(ip, port))); err != nil {
+		return err
+	}
+	t.advertise = netip.AddrPortFrom(ip, t.tcp.Addr().(*net.TCPAddr).AddrPort().Port())
+	if t.udp, err = net.ListenUDP("udp", net.UDPAddrFromAddrPort(t.advertise)); err != nil {
+		return errors.Join(err, t.tcp.Close())
+	}
+	_ = t.udp.SetReadBuffer(packetQueue) // the system's default works too
+	return nil
 }
 
 // FinalAdvertiseAddr implements memberlist.Transport.
@@ -90,20 +101,39 @@ func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 // StreamCh implements memberlist.Transport.
 func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 
-func (t *transport) filter() {
+// receivePackets passes packets on until the transport stops.
+func (t *transport) receivePackets() {
+	sealed := make([]byte, math.MaxUint16)
 	for {
-		select {
-		case p := <-t.NetTransport.PacketCh():
-			if t.blocked(memberlist.Address{Addr: p.From.String()}) || !t.open(p) {
-				continue
+		n, from, err := t.udp.ReadFrom(sealed)
+		if err != nil {
+			if !t.recovers(err) {
+				return
 			}
-			select {
-			case t.packets <- p:
-			case <-t.stopped:
-			}
-		case <-t.stopped:
-			return
+			continue
 		}
+		p := &memberlist.Packet{Buf: sealed[:n], From: from, Timestamp: time.Now()}
+		if t.blocked(memberlist.Address{Addr: from.String()}) || !t.open(p) {
+			continue
+		}
+		select {
+		case t.packets <- p:
+		case <-t.stopped:
+		}
+	}
+}
+
+// recovers waits after a listener has failed, and reports whether it is still open.
+func (t *transport) recovers(err error) bool {
+	if errors.Is(err, net.ErrClosed) {
+		return false
+	}
+	t.failing.Do(func() { t.log.Warn("the gossip port fails; it is tried again", "error", err) })
+	select {
+	case <-time.After(listenPause):
+		return true
+	case <-t.stopped:
+		return false
 	}
 }
 
@@ -113,9 +143,14 @@ func (t *transport) WriteToAddress(b []byte, a memberlist.Address) (time.Time, e
 	if t.blocked(a) {
 		return time.Now(), nil
 	}
+	to, err := net.ResolveUDPAddr("udp", a.Addr)
+	if err != nil {
+		return time.Time{}, err
+	}
 	sealed := t.sealer.seal(b, aboutPacket())
 	t.metrics.sent.WithLabelValues(overPackets).Add(float64(len(sealed)))
-	return t.NetTransport.WriteToAddress(sealed, a)
+	_, err = t.udp.WriteTo(sealed, to)
+	return time.Now(), err
 }
 
 // WriteTo implements memberlist.Transport.
@@ -141,26 +176,10 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	return t.DialAddressTimeout(memberlist.Address{Addr: addr}, timeout)
 }
 
-// Shutdown implements memberlist.Transport. Packets and streams are drained until the
-// listeners have ended, because these cannot end while one waits to be received.
+// Shutdown implements memberlist.Transport.
 func (t *transport) Shutdown() error {
-	drained := make(chan struct{})
-	t.wg.Go(func() {
-		for {
-			select {
-			case <-t.packets:
-			case c := <-t.NetTransport.StreamCh():
-				_ = c.Close()
-			case c := <-t.streams:
-				_ = c.Close()
-			case <-drained:
-				return
-			}
-		}
-	})
-	err := t.NetTransport.Shutdown()
-	close(drained)
 	close(t.stopped)
+	err := errors.Join(t.tcp.Close(), t.udp.Close())
 	t.wg.Wait()
 	return err
 }
