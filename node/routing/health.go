@@ -37,9 +37,11 @@ type health struct {
 	latency time.Duration // as of seen
 	seen    time.Time     // of the last answer
 	calls   list.List     // when each call in flight began, oldest first
-	errors  float64       // share of calls that failed or were refused, smoothed
-	shunned time.Time     // it is asked last until then
-	silent  time.Time     // it is assumed to answer nothing until then
+	stood   time.Duration // the longest recent time with calls in flight and no answer, as of stoodAt
+	stoodAt time.Time
+	errors  float64   // share of calls that failed or were refused, smoothed
+	shunned time.Time // it is asked last until then
+	silent  time.Time // it is assumed to answer nothing until then
 
 	strikes  int       // slow or lost calls in a row
 	until    time.Time // end of the ejection
@@ -51,12 +53,31 @@ type health struct {
 
 func (h *health) begin(now time.Time) *list.Element { return h.calls.PushBack(now) }
 
-func (h *health) end(call *list.Element) { h.calls.Remove(call) }
+func (h *health) end(call *list.Element, now time.Time) {
+	if stood := h.standstill(now); stood > faded(h.stood, h.stoodAt, now) {
+		h.stood, h.stoodAt = stood, now
+	}
+	h.calls.Remove(call)
+}
+
+// standstill returns the longest time for which the node has lately answered none of its calls.
+func (h *health) standstill(now time.Time) time.Duration {
+	d := faded(h.stood, h.stoodAt, now)
+	if oldest := h.calls.Front(); oldest != nil {
+		d = max(d, min(now.Sub(oldest.Value.(time.Time)), now.Sub(h.seen)))
+	}
+	return d
+}
+
+// faded returns what is left of a duration that was noted at some time.
+func faded(d time.Duration, at, now time.Time) time.Duration {
+	return d >> min(max(now.Sub(at)/halfLife, 0), 62)
+}
 
 // delay returns the expected duration of a call: the average latency, which decays over
 // time, or the age of the oldest call in flight if that is longer.
 func (h *health) delay(now time.Time) time.Duration {
-	d := max(h.latency>>min(max(now.Sub(h.seen)/halfLife, 0), 62), leastDelay)
+	d := max(faded(h.latency, h.seen, now), leastDelay)
 	if oldest := h.calls.Front(); oldest != nil {
 		d = max(d, now.Sub(oldest.Value.(time.Time)))
 	}
@@ -107,7 +128,7 @@ func (h *health) note(outcome replica.Outcome, took time.Duration, now time.Time
 
 // answer updates the average with the duration of a call. A slow call replaces it.
 func (h *health) answer(took time.Duration, now time.Time) {
-	h.latency, h.seen = h.latency>>min(max(now.Sub(h.seen)/halfLife, 0), 62), now
+	h.latency, h.seen = faded(h.latency, h.seen, now), now
 	if took > h.latency {
 		h.latency = took
 		return
@@ -142,15 +163,16 @@ func (h *health) eject(now time.Time) {
 	h.times, h.trial, h.strikes = h.times+1, true, 0
 }
 
-// outlier reports whether a call took far longer than those to other nodes. The caller
-// holds the mutex.
-func (r *Router) outlier(op replica.Op, node p2p.NodeID, took time.Duration) bool {
-	if took < slowFloor || r.busy(op, node, took) {
+// outlier reports whether a call took far longer than those to other nodes. This node is compared
+// only with those that have answered meanwhile: it seldom asks them, and the load that makes it slow
+// may have come to them too. The caller holds the mutex.
+func (r *Router) outlier(op replica.Op, node p2p.NodeID, took time.Duration, now time.Time) bool {
+	if took < slowFloor || r.busy(op, node, now) {
 		return false
 	}
 	var others []time.Duration
 	for k, h := range r.health {
-		if k.op == op && k.node != node && h.answered > 0 {
+		if k.op == op && k.node != node && h.answered > 0 && (node != r.cfg.Self || now.Sub(h.seen) <= took) {
 			others = append(others, h.latency)
 		}
 	}

@@ -32,13 +32,13 @@ const (
 	nearnessSlack  = 5 * time.Millisecond
 )
 
-// busyWrite is how long a write may take on this node before it counts as sick, not as busy.
-// A busy node gains nothing by handing its writes to another owner: it has to apply them
-// all the same.
+// busyWrite is how long this node may finish none of its writes before it counts as sick, not as
+// busy. A busy node gains nothing by handing its writes to another owner, however long they take:
+// it has to apply them all the same.
 const busyWrite = 200 * time.Millisecond
 
-func (r *Router) busy(op replica.Op, node p2p.NodeID, took time.Duration) bool {
-	return op == replica.OpWrite && node == r.cfg.Self && took < busyWrite
+func (r *Router) busy(op replica.Op, node p2p.NodeID, now time.Time) bool {
+	return op == replica.OpWrite && node == r.cfg.Self && r.of(op, node).standstill(now) < busyWrite
 }
 
 // alike is the factor within which costs count as equal: the duration of calls varies by
@@ -62,7 +62,7 @@ func (r *Router) Order(op replica.Op, candidates []replica.Candidate) []p2p.Node
 	for i, c := range candidates {
 		list[i] = r.rank(op, c, now)
 	}
-	r.demote(op, list)
+	r.demote(op, list, now)
 	slices.SortStableFunc(list, func(a, b ranked) int {
 		switch {
 		case a.rank != b.rank:
@@ -99,7 +99,7 @@ func (r *Router) rank(op replica.Op, c replica.Candidate, now time.Time) ranked 
 
 // demote removes the preference for near nodes from those that cost too much. It compares
 // only with proved nodes: an unproved one may be what makes the near node wait.
-func (r *Router) demote(op replica.Op, list []ranked) {
+func (r *Router) demote(op replica.Op, list []ranked, now time.Time) {
 	best := time.Duration(-1)
 	for _, c := range list {
 		if c.rank == fine && c.proved && (best < 0 || c.cost < best) {
@@ -107,7 +107,7 @@ func (r *Router) demote(op replica.Op, list []ranked) {
 		}
 	}
 	for i := range list {
-		if best >= 0 && list[i].cost > nearnessFactor*best+nearnessSlack && !r.busy(op, list[i].node, list[i].cost) {
+		if best >= 0 && list[i].cost > nearnessFactor*best+nearnessSlack && !r.busy(op, list[i].node, now) {
 			list[i].place = slow
 		}
 	}

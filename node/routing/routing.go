@@ -84,12 +84,12 @@ func (r *Router) Begin(op replica.Op, node p2p.NodeID) (done func(replica.Outcom
 		defer r.mu.Unlock()
 		now := r.cfg.Now()
 		h, took := r.of(op, node), now.Sub(began)
-		h.end(call)
+		h.end(call, now)
 		r.heard(node, outcome, now)
 		if node != r.cfg.Self && (outcome == replica.Answered || outcome == replica.Abandoned) {
 			r.recent[op].add(took)
 		}
-		if h.note(outcome, took, now, r.outlier(op, node, took)) && r.mayEject(op, node, now) {
+		if h.note(outcome, took, now, r.outlier(op, node, took, now)) && r.mayEject(op, node, now) {
 			h.eject(now)
 		}
 	}

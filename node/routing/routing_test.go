@@ -133,6 +133,56 @@ func TestABusyNodeKeepsItsWritesAndASickOneHandsThemOn(t *testing.T) {
 	}
 }
 
+func TestANodeKeepsWritesThatWaitLongWhileItFinishesOthers(t *testing.T) {
+	t.Parallel()
+	const takes = 900 * time.Millisecond
+	for commit, want := range map[time.Duration]p2p.NodeID{50 * time.Millisecond: self, 300 * time.Millisecond: "other"} {
+		w := newWorld()
+		for range 5 {
+			w.call(replica.OpWrite, "other", 2*time.Millisecond, replica.Answered)
+		}
+		var waiting []func(replica.Outcome)
+		for round := time.Duration(0); round < 4*takes; round += commit {
+			if round > 0 { // a commit ends ten
+				for _, done := range waiting[:10] {
+					done(replica.Answered)
+				}
+				waiting = waiting[10:]
+			}
+			for len(waiting) < 10*int(takes/commit) {
+				waiting = append(waiting, w.router.Begin(replica.OpWrite, self))
+			}
+			w.now = w.now.Add(commit)
+			if got := w.router.Order(replica.OpWrite, candidates("other", self))[0]; got != want {
+				t.Fatalf("after %s with a commit every %s, writes go to %s, want %s", round, commit, got, want)
+			}
+		}
+	}
+}
+
+func TestThisNodeIsEjectedOnlyByWhatOthersAnswerMeanwhile(t *testing.T) {
+	t.Parallel()
+	for meanwhile, want := range map[bool]p2p.NodeID{false: self, true: "other"} {
+		w := newWorld()
+		for range 5 {
+			w.call(replica.OpWrite, "other", 2*time.Millisecond, replica.Answered)
+		}
+		for range 5 {
+			w.now = w.now.Add(time.Millisecond)
+			done := w.router.Begin(replica.OpWrite, self)
+			if meanwhile {
+				w.call(replica.OpWrite, "other", 2*time.Millisecond, replica.Answered)
+			}
+			w.now = w.now.Add(300 * time.Millisecond)
+			done(replica.Answered)
+		}
+		w.now = w.now.Add(time.Second)
+		if got := w.router.Order(replica.OpWrite, candidates("other", self))[0]; got != want {
+			t.Errorf("others answered meanwhile: %v; a second later writes go to %s, want %s", meanwhile, got, want)
+		}
+	}
+}
+
 func TestOneThatIsSlowToWriteIsStillReadFrom(t *testing.T) {
 	t.Parallel()
 	w, two := newWorld(), candidates("a", "b")
