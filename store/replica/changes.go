@@ -59,6 +59,7 @@ func (s *Store) Changes(_ context.Context, after uint64, limit int) ([]store.Cha
 		return out, nil
 	}
 	var out []store.Change
+	last := s.Last() // the engine has later ones before the caches know of them
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		var bad error
 		err := snapshot.Scan([]byte{spaceChanges}, changeKey(after+1), false, func(_, value []byte) bool {
@@ -68,7 +69,7 @@ func (s *Store) Changes(_ context.Context, after uint64, limit int) ([]store.Cha
 				return false
 			}
 			for _, c := range changes {
-				if c.Seq > after && len(out) < limit {
+				if c.Seq > after && c.Seq <= last && len(out) < limit {
 					out = append(out, c)
 				}
 			}

@@ -40,6 +40,7 @@ type cluster struct {
 	sending atomic.Pointer[func(from, to p2p.NodeID)]
 	// coordinated, if set, is called for each write with its coordinator.
 	coordinated atomic.Pointer[func(by p2p.NodeID, rows []store.Entry)]
+	invalidated atomic.Pointer[func(p2p.NodeID)]
 	// indexes, if not nil, replaces the indexed families of nodes that start.
 	indexes func(store.Family) bool
 }
@@ -123,7 +124,11 @@ func (c *cluster) start(id p2p.NodeID) *node {
 			}
 			return 1
 		},
-		Invalidate: func([]store.Key) {},
+		Invalidate: func([]store.Key) {
+			if told := c.invalidated.Load(); told != nil {
+				(*told)(id)
+			}
+		},
 		Coordinated: func(_ store.Partition, _ causal.Dot, rows []store.Entry) {
 			if told := c.coordinated.Load(); told != nil {
 				(*told)(id, rows)

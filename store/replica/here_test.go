@@ -84,3 +84,22 @@ func TestManyRangesAreCountedInTheirOrderFromAnyNode(t *testing.T) {
 		}
 	})
 }
+
+// A consumer of the log reads the rows that a change names, and may do so through a cache.
+func TestTheLogHasNoChangeBeforeTheCachesKnowOfIt(t *testing.T) {
+	simulate(t, 1, simnet.Options{}, func(c *cluster) {
+		c.settle()
+		s, looked := c.on(id(0)), false
+		look := func(p2p.NodeID) {
+			looked = true
+			if early, err := s.Changes(context.Background(), s.Last(), 10); err != nil || len(early) > 0 {
+				t.Errorf("the log has %v, %v", early, err)
+			}
+		}
+		c.invalidated.Store(&look)
+		c.write(context.Background(), id(0), put(key(7, "k"), "v"))
+		if !looked {
+			t.Error("the caches were not told")
+		}
+	})
+}
