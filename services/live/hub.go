@@ -69,7 +69,7 @@ func (h *hub) run(ctx context.Context) {
 		h.running.Go(func() { h.readLists(ctx) })
 	}
 	h.running.Go(func() { h.followLog(ctx) })
-	tick := time.NewTicker(beat)
+	tick := time.NewTimer(untilBeat())
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		select {
@@ -80,11 +80,15 @@ func (h *hub) run(ctx context.Context) {
 			h.placeAll(ctx)
 			h.again()
 			h.expire()
+			tick.Reset(untilBeat())
 		}
 	}
 	h.drain()
 	h.running.Wait()
 }
+
+// untilBeat returns the time to the next full beat, when an idle node wakes for others too.
+func untilBeat() time.Duration { return time.Until(time.Now().Truncate(beat).Add(beat)) }
 
 // tell sends a signal on ch, unless one is already pending.
 func tell(ch chan struct{}) {
