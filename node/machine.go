@@ -134,7 +134,10 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 }
 
 // Shed gives back memory that the node needs only under load.
-func (m *Machine) Shed() { m.engine.Shed() }
+func (m *Machine) Shed() {
+	m.store.Shed()
+	m.engine.Shed()
+}
 
 // answerDNS starts the DNS server if it is configured.
 func (m *Machine) answerDNS(cfg config.Config, metrics prometheus.Registerer) error {

@@ -236,9 +236,16 @@ func TestSheddingGivesBackALargeBufferAndLosesNothing(t *testing.T) {
 	puts(t, db, "a")
 	turnSlowly(t, db)()
 	puts(t, db, "b")
+	keysOf(t, db)
+	blocks := buildTableOptions(db.badger).BlockCache
+	blocks.Wait()
+	before := blocks.Metrics.KeysAdded()
 	db.Shed()
 	db.moving.Wait()
 	db.rest.begin()
+	if after := blocks.Metrics.KeysAdded(); before == 0 || after != 0 {
+		t.Errorf("%d blocks were cached, and %d are", before, after)
+	}
 	if layers := db.views.latest().layers; layers != [2]layer{} || len(db.journal.data) != calmBytes || db.rest.sheds {
 		t.Errorf("holds %v and a buffer of %d bytes; still to release: %v", layers, len(db.journal.data), db.rest.sheds)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // Shed gives back what the engine needs only under load: it moves a large buffer to Badger, and
-// unmaps what was written or read of the tables. It does nothing while others write.
+// lets go of what was written or read of the tables. It does nothing while others write.
 func (db *DB) Shed() {
 	if !db.commits.claim() {
 		return
@@ -69,16 +69,18 @@ func (r *rest) shed() {
 	r.release()
 }
 
-// release frees Badger's table builders, and leaves the pages of all tables to the system's cache.
+// release frees Badger's table builders and blocks, and leaves all tables to the system's cache.
 // Only while Badger sleeps can no table go meanwhile.
 func (r *rest) release() {
 	if !r.asleep || !r.sheds {
 		return
 	}
 	r.sheds = false
+	held := buildTableOptions(r.badger)
 	for range pooledBuilders {
-		buildTableOptions(r.badger).AllocPool.Get(0, "").Release()
+		held.AllocPool.Get(0, "").Release()
 	}
+	held.BlockCache.Clear()
 	for t := range tablesOf(r.badger) {
 		_ = unix.Madvise(t.Data, unix.MADV_DONTNEED) // else they stay
 	}
