@@ -35,8 +35,8 @@ func (x *exchange) tag(body []byte) {
 	x.held = false
 	sum := xxh3.Hash128(body).Bytes()
 	h, tag := x.Header(), `"`+hex.EncodeToString(sum[:])+`"`
-	h.Set("Etag", "W/"+tag)
 	h.Set("Cache-Control", "private, no-cache") // a browser may keep it, and asks each time
+	h.Set("Etag", "W/"+tag)                     // last: it is the eighth, after which any Set makes the map grow
 	if console.Matches(x.r.Header.Get("If-None-Match"), tag) {
 		x.status = http.StatusNotModified
 		h.Del("Content-Type")

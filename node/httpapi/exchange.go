@@ -27,6 +27,7 @@ type exchange struct {
 	api     *api
 	r       *http.Request
 	client  context.Context // done when the client disconnects
+	timeout timeout
 	id      string
 	start   time.Time
 	status  int           // 0 until the header is written
@@ -74,13 +75,13 @@ func (a *api) serve(w http.ResponseWriter, r *http.Request) {
 	share(h, r)
 	x.awaitBody()
 
-	timeout := a.Timeout
+	x.timeout = timeout{parent: r.Context(), deadline: x.start.Add(a.Timeout)}
 	if isLease(r) {
-		timeout += social.MaxLeaseWait * time.Second
+		x.timeout.deadline = x.timeout.deadline.Add(social.MaxLeaseWait * time.Second)
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), timeout)
-	defer cancel()
-	ctx, x.span = a.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.id)
+	defer x.timeout.end()
+	var ctx context.Context
+	ctx, x.span = a.Tracer.Serve(&x.timeout, r.Header.Get("Traceparent"), x.id)
 	ctx = context.WithValue(store.WithRequest(ctx, &x.req), exchangeKey{}, x)
 	x.r = r.WithContext(ctx)
 	takeToken(x.r)
