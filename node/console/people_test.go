@@ -170,6 +170,7 @@ func newcomer(t *testing.T, s *stage) {
 	bob.shows(".post .text", "🍇 Grapes are ripe #harvest") // on another node, without being asked for
 	bob.shows(`.post .text a[href="#/tag/harvest"]`, "#harvest")
 	bob.click(".post .like")
+	bob.visible(`.post .like[aria-pressed="true"]`)
 	ada.shows("#nav .badge", "2")
 	visitor := open(s.browser, t, s.v.urls[1]+"/#/tag/harvest")
 	visitor.shows(".post .text", "Grapes are ripe")
@@ -682,6 +683,9 @@ func outage(t *testing.T, s *stage) {
 	p.run(`window.really = fetch; window.fetch = () => Promise.reject(new TypeError('Failed to fetch'))`)
 	p.refreshed(`!document.querySelector('#lost').hidden`)
 	a.post("made meanwhile")
+	s.join(t, "meanwhile").follow(a)
+	p.shows("#say", "New notification from MEANWHILE")
 	p.run(`window.fetch = really`)
 	p.refreshed(`document.querySelector('#lost').hidden && document.querySelector('.post .text')?.textContent === 'made meanwhile'`)
+	p.refreshed(`document.querySelector('#nav .badge').textContent === '1'`)
 }

@@ -55,7 +55,16 @@ function entitle() {
   document.title = `${unread ? `(${unread}) ` : ''}${heading ? `${heading} · ` : ''}Grapevine`;
 }
 
-const refreshUnread = () => inbox.unread().then(showUnread, () => {});
+let asked = 0, answered = 0;
+
+// refreshUnread shows the count, unless the answer to a later call has come first.
+async function refreshUnread() {
+  const mine = ++asked;
+  const n = await inbox.unread().catch(() => {}); // refresh asks again
+  if (n === undefined || mine < answered) return;
+  answered = mine;
+  showUnread(n);
+}
 
 const isHere = (href) => location.hash === href || location.hash.startsWith(`${href.split('/', 2).join('/')}/`) || (href === '#/me' && location.hash === `#/user/${part(viewer()?.id ?? '')}`);
 const usable = () => links.filter(([, , , when]) => when === always || (when === staff && viewer()?.role) || when === (viewer() ? loggedIn : loggedOut));
@@ -122,6 +131,7 @@ async function refresh() {
   isFresh = false;
   while (isAsked) {
     isAsked = false;
+    refreshUnread();
     await shown.refresh?.().catch(() => {}); // the next attempt may succeed, and the page says whether its node answers
   }
   isFresh = true;
