@@ -3,9 +3,11 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
@@ -37,6 +39,11 @@ type Key struct {
 }
 
 func (k Key) String() string { return fmt.Sprintf("%d/%d/%s", k.Slot, k.Family, k.Sort) }
+
+// Compare orders keys as they are stored.
+func (k Key) Compare(other Key) int {
+	return cmp.Or(cmp.Compare(k.Slot, other.Slot), cmp.Compare(k.Family, other.Family), strings.Compare(k.Sort, other.Sort))
+}
 
 // Entry is a row with its key.
 type Entry struct {

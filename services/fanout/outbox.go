@@ -163,26 +163,24 @@ func (o *outbox) write(ctx context.Context, parcels []*parcel) {
 	}
 }
 
-// merge returns the mutations of parcels, with only the last one for each row.
+// merge returns the mutations of parcels, with only the last one for each row. They are in the
+// order of their keys, in which the owners store them fastest.
 func merge(parcels []*parcel) []store.Mutation {
-	if len(parcels) == 1 && len(parcels[0].mutations) == 1 {
-		return []store.Mutation{*parcels[0].mutations[0].Mutation}
+	all := parcels[0].mutations
+	if len(parcels) > 1 {
+		all = nil
+		for _, p := range parcels {
+			all = append(all, p.mutations...)
+		}
 	}
-	n := 0
-	for _, p := range parcels {
-		n += len(p.mutations)
-	}
-	ms, at := make([]store.Mutation, 0, n), make(map[store.Key]int, n)
-	for _, p := range parcels {
-		for _, m := range p.mutations {
-			if i, again := at[m.Key]; again {
-				if ms[i].Op != store.Put || m.Ends == nil { // else m ends only births from before the put
-					ms[i] = *m.Mutation
-				}
-				continue
-			}
-			at[m.Key] = len(ms)
+	slices.SortStableFunc(all, func(a, b addressed) int { return a.Key.Compare(b.Key) })
+	ms := make([]store.Mutation, 0, len(all))
+	for _, m := range all {
+		switch last := len(ms) - 1; {
+		case last < 0 || ms[last].Key != m.Key:
 			ms = append(ms, *m.Mutation)
+		case ms[last].Op != store.Put || m.Ends == nil: // else m ends only births from before the put
+			ms[last] = *m.Mutation
 		}
 	}
 	return ms

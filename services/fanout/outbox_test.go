@@ -75,10 +75,10 @@ func sendAll(t *testing.T, o *outbox, l *ledger, ms ...store.Mutation) []error {
 	return errs
 }
 
-func TestWhatGathersForAPartitionIsOneWriteInWhichTheLastWins(t *testing.T) {
+func TestWhatGathersForAPartitionIsOneSortedWriteInWhichTheLastWins(t *testing.T) {
 	l := &ledger{let: make(chan struct{})}
 	errs := sendAll(t, newTestOutbox(l), l,
-		mutation(1, "first", store.Put), mutation(1, "a", store.Put), mutation(1, "b", store.Put), mutation(1, "a", store.Remove))
+		mutation(1, "first", store.Put), mutation(1, "b", store.Put), mutation(1, "a", store.Put), mutation(1, "a", store.Remove))
 	if err := errors.Join(errs...); err != nil || l.count() != 2 {
 		t.Fatalf("%d writes, %v, want 2", l.count(), err)
 	}

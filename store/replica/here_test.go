@@ -103,3 +103,18 @@ func TestTheLogHasNoChangeBeforeTheCachesKnowOfIt(t *testing.T) {
 		}
 	})
 }
+
+func TestAWriteNamesEachKeyOnceInAnyOrder(t *testing.T) {
+	simulate(t, 1, simnet.Options{}, func(c *cluster) {
+		c.settle()
+		for sorts, fine := range map[string]bool{"abc": true, "cab": true, "abb": false, "aba": false} {
+			var w store.Write
+			for _, sort := range sorts {
+				w.Mutations = append(w.Mutations, put(key(7, string(sort)), "v").Mutations...)
+			}
+			if _, err := c.on(id(0)).Write(context.Background(), w); (err == nil) != fine {
+				t.Errorf("keys %s: %v", sorts, err)
+			}
+		}
+	})
+}

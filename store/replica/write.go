@@ -76,18 +76,19 @@ func (s *Store) checkWrite(w store.Write) (store.Partition, int, error) {
 	}
 	p := s.partitionOf(w.Mutations[0].Key.Slot)
 	size := 0
-	seen := make(map[store.Key]struct{}, len(w.Mutations))
+	if repeats(w.Mutations) {
+		return 0, 0, errors.New("replica: a write names a key twice")
+	}
 	for _, m := range w.Mutations {
 		if s.partitionOf(m.Key.Slot) != p {
 			return 0, 0, errors.New("replica: a write spans partitions")
 		}
-		if _, twice := seen[m.Key]; twice || len(m.Key.Sort) > store.MaxSort {
-			return 0, 0, errors.New("replica: a write names a key twice, or one too long")
+		if len(m.Key.Sort) > store.MaxSort {
+			return 0, 0, errors.New("replica: a write names a key that is too long")
 		}
 		if m.Op < store.Put || m.Op > store.Remove {
 			return 0, 0, fmt.Errorf("replica: this build has no operation %d", m.Op)
 		}
-		seen[m.Key] = struct{}{}
 		size += len(m.Key.Sort) + len(m.Value) + 96
 		slices.SortFunc(m.Fields, func(a, b store.FieldValue) int { return int(a.ID) - int(b.ID) })
 		for i, f := range m.Fields {
@@ -101,6 +102,20 @@ func (s *Store) checkWrite(w store.Write) (store.Partition, int, error) {
 		return 0, 0, store.ErrTooLarge
 	}
 	return p, size, nil
+}
+
+// repeats reports whether a key is named twice. Those of large writes come sorted.
+func repeats(ms []store.Mutation) bool {
+	for i := 1; i < len(ms); i++ {
+		if ms[i-1].Key.Compare(ms[i].Key) >= 0 {
+			seen := make(map[store.Key]struct{}, len(ms))
+			for _, m := range ms {
+				seen[m.Key] = struct{}{}
+			}
+			return len(seen) < len(ms)
+		}
+	}
+	return false
 }
 
 // writeHere coordinates a write.
