@@ -22,14 +22,14 @@ func TestARequestEndsAtItsDeadlineOrWithItsClientWhetherOrNotItWaits(t *testing.
 				defer request.end()
 				ctx, cancel := look(request)
 				defer cancel()
-				time.Sleep(time.Second - 1)
-				if at, _ := ctx.Deadline(); ctx.Err() != nil || time.Until(at) != 1 || ctx.Value(connectionKey{}) != name {
+				time.Sleep(time.Second - time.Nanosecond)
+				if at, _ := ctx.Deadline(); ctx.Err() != nil || time.Until(at) != time.Nanosecond || ctx.Value(connectionKey{}) != name {
 					t.Errorf("%s, just in time: %v, %s left, value %v", name, ctx.Err(), time.Until(at), ctx.Value(connectionKey{}))
 				}
 				if errors.Is(want, context.Canceled) {
 					leave()
 				}
-				time.Sleep(1)
+				time.Sleep(time.Nanosecond)
 				synctest.Wait()
 				if !errors.Is(ctx.Err(), want) || !errors.Is(context.Cause(ctx), want) {
 					t.Errorf("%s: %v because %v, want %v", name, ctx.Err(), context.Cause(ctx), want)
