@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/libp2p/go-libp2p"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
+	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -38,7 +38,11 @@ func lie(t *testing.T, c *cluster, member *Host) *liar {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := libp2p.New(libp2p.NoListenAddrs, libp2p.PrivateNetwork(psk), stack())
+	key, _, err := crypto.GenerateEd25519Key(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, _, err := newStack(key, psk, &network.NullResourceManager{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

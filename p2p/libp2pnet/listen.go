@@ -9,12 +9,6 @@ import (
 	"net"
 	"strconv"
 
-	"github.com/libp2p/go-libp2p"
-	"github.com/libp2p/go-libp2p/core/connmgr"
-	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
-	"github.com/libp2p/go-libp2p/p2p/net/swarm"
-	"github.com/libp2p/go-libp2p/p2p/security/tls"
-	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 )
@@ -39,19 +33,10 @@ func (h *Host) listen(ctx context.Context) error {
 	}
 	h.self = nodeID(id)
 	logQuietly(h.log)
-	h.host, err = libp2p.New(
-		libp2p.Identity(priv),
-		libp2p.PrivateNetwork(psk),
-		libp2p.NoListenAddrs, // see below
-		libp2p.ResourceManager(resources),
-		libp2p.ConnectionGater(gater{h}),
-		stack(),
-	)
-	if err != nil {
+	if h.host, h.swarm, err = newStack(priv, psk, resources, gater{h}); err != nil {
 		return fmt.Errorf("start libp2p: %w", errors.Join(err, resources.Close()))
 	}
-	// libp2p.New would log the failure of a listener three times.
-	if err := h.host.Network().Listen(listen); err != nil {
+	if err := h.swarm.Listen(listen); err != nil {
 		return fmt.Errorf("listen on %s: %w", h.cfg.Listen, errors.Join(err, h.host.Close()))
 	}
 	if err := h.afterListen(); err != nil {
@@ -60,36 +45,8 @@ func (h *Host) listen(ctx context.Context) error {
 	return nil
 }
 
-// stack returns the libp2p options that all hosts share: TCP, TLS and yamux, without peer
-// discovery, NAT traversal and connection trimming.
-func stack() libp2p.Option {
-	return libp2p.ChainOptions(
-		// Dialling from the listening port would make simultaneous and repeated
-		// dials between two nodes collide.
-		libp2p.Transport(tcp.NewTCPTransport, tcp.DisableReuseport()),
-		libp2p.Security(libp2ptls.ID, libp2ptls.New),
-		libp2p.Muxer(yamux.ID, yamux.DefaultTransport),
-		libp2p.ConnectionManager(connmgr.NullConnMgr{}),
-		libp2p.WithDialTimeout(dialTimeout),
-		libp2p.SwarmOpts(swarm.WithDialRanker(swarm.NoDelayDialRanker)),
-		libp2p.UDPBlackHoleSuccessCounter(nil),
-		libp2p.IPv6BlackHoleSuccessCounter(nil),
-		libp2p.UserAgent("grapevine"),
-		libp2p.DisableRelay(),
-		libp2p.ForceReachabilityPrivate(),
-		libp2p.DisableIdentifyAddressDiscovery(),
-		libp2p.Ping(false),
-		libp2p.DisableMetrics(),
-	)
-}
-
 // afterListen determines the advertised address and starts gossip.
-func (h *Host) afterListen() error {
-	var ok bool
-	if h.swarm, ok = h.host.Network().(*swarm.Swarm); !ok {
-		return fmt.Errorf("libp2p network is a %T, not a swarm", h.host.Network())
-	}
-	var err error
+func (h *Host) afterListen() (err error) {
 	if h.addr, err = h.advertised(); err != nil {
 		return err
 	}
