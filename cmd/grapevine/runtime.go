@@ -44,7 +44,7 @@ func paceMemory(ctx context.Context, shed func()) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Until(time.Now().Truncate(time.Second).Add(time.Second))): // when others wake too
+		case <-time.After(time.Second - time.Duration(time.Now().Nanosecond())): // when others wake too
 		}
 		metrics.Read(heap)
 		if objects > 0 && heap[0].Value.Uint64()-objects >= busyObjects {

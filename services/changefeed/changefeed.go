@@ -163,7 +163,7 @@ func (r *Reader) save(ctx context.Context) error {
 
 // rest waits for something to do.
 func (r *Reader) rest(ctx context.Context, appended <-chan struct{}, more, ok bool) {
-	wait := time.Until(beat().Add(Beat))
+	wait := Beat - time.Duration(time.Now().UnixNano())%Beat
 	if r.cfg.Due != nil && ctx.Err() == nil {
 		wait = min(r.cfg.Due(ctx), wait)
 	}

@@ -88,7 +88,7 @@ func (h *hub) run(ctx context.Context) {
 }
 
 // untilBeat returns the time to the next full beat, when an idle node wakes for others too.
-func untilBeat() time.Duration { return time.Until(time.Now().Truncate(beat).Add(beat)) }
+func untilBeat() time.Duration { return beat - time.Duration(time.Now().UnixNano())%beat }
 
 // tell sends a signal on ch, unless one is already pending.
 func tell(ch chan struct{}) {

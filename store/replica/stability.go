@@ -22,7 +22,7 @@ func (s *Store) runTidy() {
 	case <-s.ctx.Done():
 		return
 	}
-	for sleep(s.ctx, time.Until(time.Now().Truncate(s.cfg.SyncEvery).Add(s.cfg.SyncEvery))) { // when others wake too
+	for sleep(s.ctx, s.cfg.SyncEvery-time.Duration(time.Now().UnixNano())%s.cfg.SyncEvery) { // when others wake too
 		now := time.Now()
 		var extra []store.Partition
 		for i := range s.partitions {
