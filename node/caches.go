@@ -12,16 +12,24 @@ import (
 // reads their counters at each scrape.
 type cacheFigures map[string]coherent.Measured
 
-// measureCaches registers a collector for the caches of services. Cache names must be
-// unique.
-func measureCaches(metrics prometheus.Registerer, services ...interface {
+// cachesOf returns the caches of services, whose names must be unique.
+func cachesOf(services ...interface {
 	Caches() map[string]coherent.Measured
-}) error {
+}) cacheFigures {
 	all := cacheFigures{}
 	for _, s := range services {
 		maps.Copy(all, s.Caches())
 	}
-	return metrics.Register(all)
+	return all
+}
+
+// shed empties the caches that are not in use, of those that can be large.
+func (c cacheFigures) shed() {
+	for _, cache := range c {
+		if large, ok := cache.(interface{ Shed() }); ok {
+			large.Shed()
+		}
+	}
 }
 
 var (

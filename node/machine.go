@@ -135,6 +135,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 
 // Shed gives back memory that the node needs only under load.
 func (m *Machine) Shed() {
+	m.cached.shed()
 	m.store.Shed()
 	m.engine.Shed()
 }

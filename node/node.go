@@ -81,6 +81,7 @@ type Node struct {
 	operator *operator.Service
 	heat     *operator.Heat
 	tracer   *trace.Tracer
+	cached   cacheFigures
 
 	// caches are invalidated when rows change. The store starts before the services that
 	// cache exist, hence the pointer.
@@ -144,7 +145,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	// The pages that texts keeps are made from the caches before it.
 	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
-	if err := measureCaches(metrics, accounts, relations, texts, timelines); err != nil {
+	n.cached = cachesOf(accounts, relations, texts, timelines)
+	if err := metrics.Register(n.cached); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
 	if err := n.startFanout(metrics); err != nil {

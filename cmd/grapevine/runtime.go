@@ -19,7 +19,7 @@ const (
 	// busyObjects is the number of allocations in a second from which a node is busy.
 	busyObjects = 100_000
 	// shedAfter is the number of calm seconds after which the node lets go of what it needed under
-	// load, and restAfter that after which the system gets it back.
+	// load, and restAfter that after which it does so again, and the system gets it back.
 	shedAfter, restAfter = 12, 22
 )
 
@@ -54,7 +54,7 @@ func paceMemory(ctx context.Context, shed func()) {
 			live = heap[1].Value.Uint64()
 			debug.SetGCPercent(max(leastPercent, int(100*busyGarbage/max(live, 16<<20))))
 		}
-		if calm == shedAfter {
+		if calm == shedAfter || calm == restAfter {
 			shed()
 		}
 		if calm == restAfter || calm > restAfter && heap[2].Value.Uint64() > live+max(calmGarbage, live/2) {

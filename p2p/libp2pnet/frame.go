@@ -31,7 +31,8 @@ const (
 	maxCode           = 64
 	maxFailureMessage = 4 << 10
 
-	readBuffer = 64 << 10
+	// readStep is the memory that a payload gets before any of it has arrived.
+	readStep = 64 << 10
 	// stallTimeout bounds how long a frame may take from its header to its end.
 	stallTimeout = 30 * time.Second
 )
@@ -79,7 +80,7 @@ type deadlineReader interface {
 }
 
 func newFrameReader(s deadlineReader, t traffic) *frameReader {
-	return &frameReader{s, bufio.NewReaderSize(s, readBuffer), t}
+	return &frameReader{s, bufio.NewReader(s), t}
 }
 
 // next reads the next frame. The caller owns its payload. It waits indefinitely for a
@@ -126,10 +127,10 @@ func readHeader(r *bufio.Reader) (f frame, size int, err error) {
 // readPayload reads exactly size bytes. It allocates memory as they arrive, so that a
 // peer that announces a large payload and sends little costs little memory.
 func readPayload(r io.Reader, size int) ([]byte, error) {
-	payload := make([]byte, 0, min(size, readBuffer))
+	payload := make([]byte, 0, min(size, readStep))
 	for len(payload) < size {
 		have := len(payload)
-		step := min(size-have, max(have, readBuffer))
+		step := min(size-have, max(have, readStep))
 		payload = slices.Grow(payload, step)[:have+step]
 		if _, err := io.ReadFull(r, payload[have:]); err != nil {
 			return nil, err

@@ -41,12 +41,12 @@ func (r *askedReader) Read(p []byte) (int, error) {
 }
 
 func TestAnAnnouncedPayloadTakesMemoryOnlyAsItArrives(t *testing.T) {
-	r := &askedReader{Reader: bytes.NewReader(make([]byte, readBuffer/2))}
+	r := &askedReader{Reader: bytes.NewReader(make([]byte, readStep/2))}
 	if _, err := readPayload(r, p2p.MaxMessage); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("got %v", err)
 	}
-	if r.most > readBuffer {
-		t.Errorf("%d bytes were made room for when %d came", r.most, readBuffer/2)
+	if r.most > readStep {
+		t.Errorf("%d bytes were made room for when %d came", r.most, readStep/2)
 	}
 }
 

@@ -4,6 +4,7 @@ package coherent
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/maypok86/otter/v2"
 	"github.com/maypok86/otter/v2/stats"
@@ -14,8 +15,9 @@ import (
 // before the value was read from the store, so a value that was read before a change is
 // never cached after it. Cache is safe for concurrent use.
 type Cache[V any] struct {
-	values *otter.Cache[string, V]
+	values *otter.Cache[string, any] // of V: each other type of otter adds half a MiB to the program
 	shards [256]shard
+	asked  atomic.Uint64 // lookups until the last Shed
 }
 
 type shard struct {
@@ -26,9 +28,9 @@ type shard struct {
 // New returns a cache that holds at most maxBytes, as measured by weigh. It fails only
 // when maxBytes is out of range.
 func New[V any](maxBytes uint64, weigh func(key string, v V) uint32) (*Cache[V], error) {
-	values, err := otter.New(&otter.Options[string, V]{
+	values, err := otter.New(&otter.Options[string, any]{
 		MaximumWeight: maxBytes,
-		Weigher:       weigh,
+		Weigher:       func(key string, v any) uint32 { return weigh(key, v.(V)) },
 		StatsRecorder: stats.NewCounter(),
 		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
 	})
@@ -40,7 +42,11 @@ func (c *Cache[V]) shard(key string) *shard {
 }
 
 // Get returns a key's value, if it is cached.
-func (c *Cache[V]) Get(key string) (V, bool) { return c.values.GetIfPresent(key) }
+func (c *Cache[V]) Get(key string) (V, bool) {
+	held, _ := c.values.GetIfPresent(key)
+	v, ok := held.(V)
+	return v, ok
+}
 
 // Drops returns the number of drops in a key's shard. Call it before reading the store,
 // for Put.
@@ -70,6 +76,14 @@ func (c *Cache[V]) Drop(key string) {
 	s.drops++
 	if _, held := c.values.GetEntryQuietly(key); held { // most are not, and this is much cheaper
 		c.values.Invalidate(key)
+	}
+}
+
+// Shed empties the cache if nobody has looked into it since the last call. Values that were made
+// under load lie scattered among its garbage, and hold several times their size of the heap.
+func (c *Cache[V]) Shed() {
+	if asked := c.values.Stats().Requests(); c.asked.Swap(asked) == asked {
+		c.values.InvalidateAll()
 	}
 }
 

@@ -60,3 +60,16 @@ func TestTheCacheIsBounded(t *testing.T) {
 		t.Errorf("%d values of 100 bytes in 1 KiB", kept)
 	}
 }
+
+func TestOnlyACacheThatNobodyAsksIsShed(t *testing.T) {
+	t.Parallel()
+	c := newCache(t)
+	c.Put("k", "v", c.Drops("k"))
+	c.Get("other")
+	if c.Shed(); c.Figures().Entries != 1 {
+		t.Fatal("a cache in use was emptied")
+	}
+	if c.Shed(); c.Figures().Entries != 0 {
+		t.Error("a cache that nobody asked kept its values")
+	}
+}
