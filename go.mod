@@ -45,7 +45,7 @@ require (
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations where nothing is left to chance
 	github.com/tidwall/btree v1.8.2 // the ordered map of the memory engine, with cheap snapshots
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV: cursors that tell nothing
-	github.com/valyala/fasthttp v1.73.0 // what fiber's requests are made of
+	github.com/valyala/fasthttp v1.73.0 // what fiber's requests are made of; the benchmark's cheap reader of replies
 	github.com/versity/versitygw v1.8.0 // the protocol of S3: signatures, policies, replies
 	github.com/wneessen/go-mail v0.8.1 // e-mail: its encoding, SMTP, TLS and log-in
 	github.com/zeebo/xxh3 v1.1.0 // fast hashes: placement, digests, message ids

@@ -2,25 +2,24 @@ package bench
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
-	"strconv"
 	"time"
+
+	"github.com/valyala/fasthttp"
 
 	"grapevine/node/client"
 )
 
 // conn is a keep-alive connection. It uses little CPU, since the benchmark shares its
-// cores with the nodes that it measures: requests are encoded in advance, and the caller
+// cores with the nodes that it measures: replies are read without garbage, and the caller
 // uses the socket without another goroutine.
 type conn struct {
 	addr string
 	net  net.Conn
 	in   *bufio.Reader
-	body []byte // of the last reply; reused
+	last fasthttp.Response
 }
 
 // callTimeout bounds one request.
@@ -56,25 +55,22 @@ func (c *conn) try(request []byte) (reply, error) {
 	if _, err := c.net.Write(request); err != nil {
 		return reply{}, err
 	}
-	resp, err := http.ReadResponse(c.in, nil)
-	if err != nil {
+	if err := c.last.Read(c.in); err != nil {
 		return reply{}, err
 	}
-	defer resp.Body.Close()
-	buf := bytes.NewBuffer(c.body[:0])
-	if _, err := io.Copy(buf, resp.Body); err != nil {
-		return reply{}, err
-	}
-	c.body = buf.Bytes()
-	if resp.StatusCode >= http.StatusBadRequest {
-		after, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
+	if status := c.last.StatusCode(); status >= http.StatusBadRequest {
 		return reply{}, &client.Problem{
-			Status: resp.StatusCode, Title: http.StatusText(resp.StatusCode),
-			Detail: fmt.Sprintf("%.300s", c.body), RetryAfter: time.Duration(after) * time.Second,
+			Status: status, Title: http.StatusText(status),
+			Detail: fmt.Sprintf("%.300s", c.last.Body()), RetryAfter: time.Duration(c.number("Retry-After")) * time.Second,
 		}
 	}
-	copies, _ := strconv.Atoi(resp.Header.Get(client.HeaderCopies))
-	return reply{copies: copies, body: c.body}, nil
+	return reply{copies: c.number(client.HeaderCopies), body: c.last.Body()}, nil
+}
+
+// number returns a header of the last reply, or 0 if it has none of that name.
+func (c *conn) number(header string) int {
+	n, _ := fasthttp.ParseUint(c.last.Header.Peek(header))
+	return max(n, 0)
 }
 
 func (c *conn) close() {
@@ -89,15 +85,12 @@ const host = "testnet"
 
 // render encodes a request.
 func render(method, path, token string, body []byte) []byte {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", method, path, host)
+	b := append(make([]byte, 0, 160+len(path)+len(token)+len(body)), method+" "+path+" HTTP/1.1\r\nHost: "+host+"\r\n"...)
 	if token != "" {
-		fmt.Fprintf(&b, "Authorization: Bearer %s\r\n", token)
+		b = append(append(append(b, "Authorization: Bearer "...), token...), "\r\n"...)
 	}
 	if body != nil {
-		fmt.Fprintf(&b, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
+		b = fmt.Appendf(b, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
 	}
-	b.WriteString("\r\n")
-	b.Write(body)
-	return b.Bytes()
+	return append(append(b, "\r\n"...), body...)
 }
