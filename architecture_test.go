@@ -50,6 +50,8 @@ type boundary struct {
 var boundaries = []boundary{
 	{"github.com/libp2p/...", []string{"p2p/libp2pnet"}, false,
 		"libp2p stays behind p2p's ports, or it could neither be simulated nor replaced"},
+	{"github.com/libp2p/go-libp2p", nil, false,
+		"its constructor brings QUIC, WebRTC and WebTransport into the program; p2p/libp2pnet assembles a host without them"},
 	{"github.com/libp2p/go-libp2p/core/crypto", []string{"p2p/libp2pnet", "p2p/swim"}, false,
 		"identities are libp2p's; swim reads the public key that a NodeID is, and no more"},
 	{"github.com/libp2p/go-libp2p/core/peer", []string{"p2p/libp2pnet", "p2p/swim"}, false,
@@ -137,6 +139,7 @@ func TestArchitectureCheckerSeesViolations(t *testing.T) {
 		{"a test helper in shipped code", "store/replica/p.go", doc + `import _ "grapevine/store/storetest"`, "is for tests"},
 		{"a technology outside its adapter", "store/replica/p.go", doc + `import _ "github.com/dgraph-io/badger/v4"`, "Badger stays behind"},
 		{"a technology's part beyond what is allowed", "p2p/swim/p.go", doc + `import _ "github.com/libp2p/go-libp2p/core/host"`, "stays behind p2p's ports"},
+		{"a part of a technology that nobody needs", "p2p/libp2pnet/p.go", doc + `import _ "github.com/libp2p/go-libp2p"`, "brings QUIC"},
 		{"HTTP in a service", "services/posts/p.go", doc + `import _ "net/http"`, "served over HTTP"},
 		{"a second wiring", "node/httpapi/p.go", doc + `import _ "grapevine/store/replica"`, "node alone builds it"},
 		{"a service that knows the network", "services/posts/p.go", doc + `import _ "grapevine/p2p"`, "ports of the store"},

@@ -15,7 +15,7 @@ import (
 // before the value was read from the store, so a value that was read before a change is
 // never cached after it. Cache is safe for concurrent use.
 type Cache[V any] struct {
-	values *otter.Cache[string, any] // of V: each other type of otter adds half a MiB to the program
+	values *otter.Cache[string, any] // of V: each instantiation of otter adds to the program about half a MiB
 	shards [256]shard
 	asked  atomic.Uint64 // lookups until the last Shed
 }
