@@ -56,6 +56,7 @@ func paceMemory(ctx context.Context, shed func()) {
 		}
 		if calm == shedAfter || calm == restAfter {
 			shed()
+			runtime.GC() // pools, and what they hold, go only with the second collection
 		}
 		if calm == restAfter || calm > restAfter && heap[2].Value.Uint64() > live+max(calmGarbage, live/2) {
 			debug.FreeOSMemory()
