@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"grapevine/crdt/hlc"
 )
 
 const (
@@ -44,7 +46,7 @@ func paceMemory(ctx context.Context, shed func()) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(time.Second - time.Duration(time.Now().Nanosecond())): // when others wake too
+		case <-time.After(hlc.UntilNext(time.Now(), time.Second)): // when others wake too
 		}
 		metrics.Read(heap)
 		if objects > 0 && heap[0].Value.Uint64()-objects >= busyObjects {
@@ -56,7 +58,9 @@ func paceMemory(ctx context.Context, shed func()) {
 		}
 		if calm == shedAfter || calm == restAfter {
 			shed()
-			runtime.GC() // pools, and what they hold, go only with the second collection
+		}
+		if calm == shedAfter {
+			runtime.GC() // pools go only with the second collection, which is that at restAfter
 		}
 		if calm == restAfter || calm > restAfter && heap[2].Value.Uint64() > live+max(calmGarbage, live/2) {
 			debug.FreeOSMemory()

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/crdt/hlc"
 	"grapevine/node/client"
 )
 
@@ -71,7 +72,7 @@ func (h *History) Run(ctx context.Context) {
 		case <-next.C:
 			h.measure(ctx)
 			now := h.cfg.Now()
-			next.Reset(now.Truncate(finest).Add(finest).Sub(now))
+			next.Reset(hlc.UntilNext(now, finest))
 			if now.Sub(saved) >= saveEvery {
 				h.save()
 				saved = now

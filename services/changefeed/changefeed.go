@@ -19,6 +19,7 @@ import (
 	"log/slog"
 	"time"
 
+	"grapevine/crdt/hlc"
 	"grapevine/store"
 )
 
@@ -163,7 +164,7 @@ func (r *Reader) save(ctx context.Context) error {
 
 // rest waits for something to do.
 func (r *Reader) rest(ctx context.Context, appended <-chan struct{}, more, ok bool) {
-	wait := Beat - time.Duration(time.Now().UnixNano())%Beat
+	wait := hlc.UntilNext(time.Now(), Beat)
 	if r.cfg.Due != nil && ctx.Err() == nil {
 		wait = min(r.cfg.Due(ctx), wait)
 	}

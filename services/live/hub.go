@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/crdt/hlc"
 	"grapevine/services/schema"
 	"grapevine/store"
 )
@@ -88,7 +89,7 @@ func (h *hub) run(ctx context.Context) {
 }
 
 // untilBeat returns the time to the next full beat, when an idle node wakes for others too.
-func untilBeat() time.Duration { return beat - time.Duration(time.Now().UnixNano())%beat }
+func untilBeat() time.Duration { return hlc.UntilNext(time.Now(), beat) }
 
 // tell sends a signal on ch, unless one is already pending.
 func tell(ch chan struct{}) {

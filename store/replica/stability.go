@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
+	"grapevine/crdt/hlc"
 	"grapevine/store"
 )
 
@@ -22,7 +23,7 @@ func (s *Store) runTidy() {
 	case <-s.ctx.Done():
 		return
 	}
-	for sleep(s.ctx, s.cfg.SyncEvery-time.Duration(time.Now().UnixNano())%s.cfg.SyncEvery) { // when others wake too
+	for sleep(s.ctx, hlc.UntilNext(time.Now(), s.cfg.SyncEvery)) { // when others wake too
 		now := time.Now()
 		var extra []store.Partition
 		for i := range s.partitions {
