@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"net"
 	"net/http"
@@ -85,12 +86,15 @@ const host = "testnet"
 
 // render encodes a request.
 func render(method, path, token string, body []byte) []byte {
-	b := append(make([]byte, 0, 160+len(path)+len(token)+len(body)), method+" "+path+" HTTP/1.1\r\nHost: "+host+"\r\n"...)
+	var b bytes.Buffer
+	fmt.Fprintf(&b, "%s %s HTTP/1.1\r\nHost: %s\r\n", method, path, host)
 	if token != "" {
-		b = append(append(append(b, "Authorization: Bearer "...), token...), "\r\n"...)
+		fmt.Fprintf(&b, "Authorization: Bearer %s\r\n", token)
 	}
 	if body != nil {
-		b = fmt.Appendf(b, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
+		fmt.Fprintf(&b, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
 	}
-	return append(append(b, "\r\n"...), body...)
+	b.WriteString("\r\n")
+	b.Write(body)
+	return b.Bytes()
 }
