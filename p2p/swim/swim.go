@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"golang.org/x/time/rate"
 
+	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 )
 
@@ -92,6 +93,9 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 }
 
 func (s *Swim) start(ctx context.Context) error {
+	// Probes keep the beat of this moment. If all members have the same, an idle one wakes once
+	// to probe and to answer.
+	time.Sleep(hlc.UntilNext(time.Now(), probeInterval))
 	var err error
 	if s.label, err = clusterLabel(s.cfg.Secret); err != nil {
 		return err
