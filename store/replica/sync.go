@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
 )
@@ -137,7 +138,7 @@ func (s *Store) runSync() {
 	last := time.Now()
 	for turn := 0; ; {
 		s.trustWhatIsCovered()
-		timer := time.NewTimer(s.syncPause() - time.Since(last)) // kicks do not delay the next turn
+		timer := time.NewTimer(s.syncPause(last) - time.Since(last)) // kicks do not delay the next turn
 		select {
 		case <-timer.C:
 			last = time.Now()
@@ -160,12 +161,14 @@ func (s *Store) runSync() {
 	}
 }
 
-// syncPause returns the time between rounds.
-func (s *Store) syncPause() time.Duration {
+// syncPause returns the time from one round to the next. It varies in fifths, so that it ends when
+// the failure detector wakes too.
+func (s *Store) syncPause(last time.Time) time.Duration {
 	if !s.allCaughtUp() {
 		return syncHurry
 	}
-	return s.cfg.SyncEvery*3/4 + rand.N(s.cfg.SyncEvery/2)
+	fifth := s.cfg.SyncEvery / 5
+	return hlc.UntilNext(last, fifth) + fifth*(3+rand.N[time.Duration](3))
 }
 
 // peers returns the reachable members of the ring except this node.
