@@ -17,7 +17,7 @@ const (
 	leastPercent = 50
 	// busyGarbage is what a busy node may allocate between collections, if that is more, and
 	// calmGarbage what a calm one may.
-	busyGarbage, calmGarbage = 96 << 20, 16 << 20
+	busyGarbage, calmGarbage = 96 << 20, 8 << 20
 	// busyObjects is the number of allocations in a second from which a node is busy.
 	busyObjects = 100_000
 	// shedAfter is the number of calm seconds after which the node lets go of what it needed under
@@ -62,7 +62,7 @@ func paceMemory(ctx context.Context, shed func()) {
 		if calm == shedAfter {
 			runtime.GC() // pools go only with the second collection, which is that at restAfter
 		}
-		if calm == restAfter || calm > restAfter && heap[2].Value.Uint64() > live+max(calmGarbage, live/2) {
+		if calm == restAfter || calm > restAfter && heap[2].Value.Uint64() > live+max(calmGarbage, live/4) {
 			debug.FreeOSMemory()
 		}
 	}

@@ -32,9 +32,6 @@ func (t *tail) add(changes []store.Change) {
 	}
 }
 
-// Shed gives back the memory of the changes that the consumers of a calm node have long read.
-func (s *Store) Shed() { s.tail.shed() }
-
 // shed keeps only the last change, which tells that there is no later one.
 func (t *tail) shed() {
 	t.mu.Lock()

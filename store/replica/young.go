@@ -59,13 +59,23 @@ func (y *young) add(p store.Partition, t trace) {
 		return
 	}
 	if y.now.filter == nil || y.now.keys == youngKeys {
-		for p, stamp := range y.before.highest {
-			y.horizon[p] = max(y.horizon[p], stamp)
-		}
+		y.forget(&y.before)
 		y.before, y.now = y.now, generation{filter: make([]uint64, youngWords), highest: make([]uint64, len(y.horizon))}
 	}
 	word, bits := t.bits()
 	y.now.filter[word] |= bits
 	y.now.highest[p] = max(y.now.highest[p], t.stamp)
 	y.now.keys++
+}
+
+func (y *young) forget(g *generation) {
+	for p, stamp := range g.highest {
+		y.horizon[p] = max(y.horizon[p], stamp)
+	}
+	*g = generation{}
+}
+
+func (y *young) shed() {
+	y.forget(&y.before)
+	y.forget(&y.now)
 }
