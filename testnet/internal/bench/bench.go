@@ -65,6 +65,7 @@ const (
 	goalLists   = 0.5  // posts to many homes, of PostgreSQL and Redis
 	goalShown   = 3.0  // reads of home, of the same
 	goalLone    = 0.5  // posts of one client, of a round trip with two synced writes
+	goalFlood   = 1.0  // posts of too many clients, of those of few
 	goalCPU     = 0.35 // ms for a post
 	goalLoneCPU = 1.0
 	goalCopies  = 2
@@ -76,6 +77,8 @@ const (
 	textLength = 140
 	followers  = 44  // the mean degree of the ego-Facebook graph
 	degree     = 100 // in a crowd
+	// tooMany clients are more than a node takes at once.
+	tooMany = 3000
 )
 
 // bench is a run.
@@ -147,7 +150,8 @@ type part struct {
 func parts() []part {
 	return []part{
 		{"rates", (*bench).rates}, {"extremes", (*bench).extremes}, {"crowd", (*bench).crowd}, {"jobs", (*bench).jobs},
-		{"lag", (*bench).lag}, {"delivery", (*bench).delivery}, {"idleness", (*bench).idle}, {"failover", (*bench).failover},
+		{"lag", (*bench).lag}, {"delivery", (*bench).delivery}, {"idleness", (*bench).idle}, {"flood", (*bench).flood},
+		{"failover", (*bench).failover},
 	}
 }
 

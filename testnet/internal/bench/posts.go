@@ -81,6 +81,26 @@ func (b *bench) extremes(ctx context.Context) error {
 	return nil
 }
 
+// flood measures one node that is asked more than it can do.
+func (b *bench) flood(ctx context.Context) error {
+	one := b.addrs()[:1]
+	posts := func(clients int) *series {
+		return overMany(fmt.Sprintf("posts of %d clients, to one node", clients), clients, one, by(b.people, writePost), b.copied)
+	}
+	reads := overMany("  reads of a post by one more client", 1, one, by(b.people, readPost), nil)
+	few, many := b.posting(posts(b.Clients)), b.posting(posts(tooMany).with(reads))
+	if err := b.interleave(ctx, few.series, many.series); err != nil {
+		return err
+	}
+	for _, s := range []*series{few.series, many.series, reads} {
+		b.report.rates(s)
+	}
+	kept := loadgen.Median(many.sustained) / loadgen.Median(few.sustained)
+	b.report.add(Line{What: "  posts in the flood", Value: kept, Unit: "times as many", Goal: atLeast(goalFlood), Met: kept >= goalFlood,
+		Note: "until they could be searched"})
+	return nil
+}
+
 // with makes each round of a series measure another at the same time.
 func (s *series) with(other *series) *series {
 	alone := s.run
