@@ -68,7 +68,7 @@ func (db *DB) turn(size int) (err error) {
 	}
 	full, now := db.journal, db.views.latest()
 	if full == nil {
-		db.journal, err = openJournal(db.dir, now.version+1, 0, calmBytes)
+		db.journal, err = openJournal(db.dir, newBuffer(now.version+1, make([]byte, calmBytes)), 0)
 		return err
 	}
 	db.moving.Go(func() {
@@ -77,14 +77,27 @@ func (db *DB) turn(size int) (err error) {
 			_ = db.fail(err) // the next commit returns it
 			return
 		}
-		db.badger.SetDiscardTs(db.views.moved(full.version))
+		db.views.moved(full.version)
+		db.badger.SetDiscardTs(db.views.oldest())
 		db.rest.allow()
 	})
-	db.journal, err = openJournal(db.dir, full.version+1, full.used, size)
-	if err == nil && size == bufferBytes {
-		db.journal.entries = make([]entry, 0, len(full.entries)*9/8)
-	}
+	db.journal, err = openJournal(db.dir, db.nextBuffer(full.buffer, size), full.used)
 	return errors.Join(err, full.file.Close())
+}
+
+// nextBuffer returns the buffer that follows a full one. Under load two take turns, since fresh
+// memory costs a fault for each page.
+func (db *DB) nextBuffer(full *buffer, size int) *buffer {
+	spare := db.spare
+	if db.spare = nil; len(full.data) == size {
+		db.spare = full
+	}
+	if spare == nil || len(spare.data) != size || db.views.oldest() < spare.version {
+		return newBuffer(full.version+1, make([]byte, size))
+	}
+	next := newBuffer(full.version+1, spare.data)
+	next.entries = spare.entries[:0]
+	return next
 }
 
 // move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is

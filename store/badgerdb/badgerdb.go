@@ -54,6 +54,7 @@ type DB struct {
 	log     *slog.Logger
 	badger  *badger.DB
 	journal *journal       // nil before the first commit
+	spare   *buffer        // the one before the journal's, or nil
 	moving  sync.WaitGroup // a full buffer, to Badger
 	rest    rest
 	views   *views

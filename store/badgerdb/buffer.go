@@ -2,6 +2,7 @@ package badgerdb
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"sync"
@@ -28,9 +29,6 @@ type buffer struct {
 	runs    map[uint32]*run
 	heads   []uint32 // of the runs, ascending
 }
-
-// run has the newest entry of each of its keys, in their order.
-type run []int32
 
 // entry is an operation.
 type entry struct {
@@ -82,17 +80,19 @@ func (b *buffer) add(from, to int) layer {
 func (b *buffer) all() layer { return layer{b, int32(len(b.entries))} }
 
 func (b *buffer) insert(e entry) {
-	head, number := headOf(b.key(e)), int32(len(b.entries))
+	key, number := b.key(e), int32(len(b.entries))
+	head := headOf(key)
 	r := b.runs[head]
 	if r == nil {
-		r = new(run)
+		r = &run{prefix: key}
 		at, _ := slices.BinarySearch(b.heads, head)
 		b.runs[head], b.heads = r, slices.Insert(b.heads, at, head)
 	}
-	if at, found := b.search(*r, b.key(e)); found {
-		e.before, (*r)[at] = (*r)[at], number
+	b.admit(r, key)
+	if at, found := b.search(r, key); found {
+		e.before, r.keys[at].entry = r.keys[at].entry, number
 	} else {
-		*r = slices.Insert(*r, at, number)
+		r.keys = slices.Insert(r.keys, at, abbreviated{r.abbreviate(key), number})
 	}
 	if len(b.entries) == cap(b.entries) {
 		b.entries = slices.Grow(b.entries, len(b.entries)) // append would copy it many more times
@@ -103,12 +103,57 @@ func (b *buffer) insert(e entry) {
 func (b *buffer) key(e entry) []byte   { return b.data[e.key:e.value:e.value] }
 func (b *buffer) value(e entry) []byte { return b.data[e.value:e.end:e.end] }
 
+// run has the newest entry of each of its keys, in their order. Keys lie all over the buffer, and
+// reading one costs more than many comparisons. So a search compares abbreviations, and keys only
+// where these are equal.
+type run struct {
+	prefix []byte // with which all its keys begin
+	keys   []abbreviated
+}
+
+type abbreviated struct {
+	short uint64
+	entry int32
+}
+
+// abbreviate returns the eight bytes of a key that follow the prefix.
+func (r *run) abbreviate(key []byte) uint64 {
+	var short [8]byte
+	copy(short[:], key[len(r.prefix):])
+	return binary.BigEndian.Uint64(short[:])
+}
+
+// admit shortens the prefix of a run until a key begins with it.
+func (b *buffer) admit(r *run, key []byte) {
+	if bytes.HasPrefix(key, r.prefix) {
+		return
+	}
+	n := 0
+	for n < len(key) && key[n] == r.prefix[n] {
+		n++
+	}
+	r.prefix = r.prefix[:n]
+	for i, k := range r.keys {
+		r.keys[i].short = r.abbreviate(b.key(b.entries[k.entry]))
+	}
+}
+
 // search returns where a key is in a run, or would be. It looks near the end first.
-func (b *buffer) search(r run, key []byte) (at int, found bool) {
-	from, to := 0, len(r)
-	for step := 1; from < to; step *= 4 {
+func (b *buffer) search(r *run, key []byte) (at int, found bool) {
+	from, to := 0, len(r.keys)
+	switch bytes.Compare(key[:min(len(key), len(r.prefix))], r.prefix) {
+	case -1:
+		return from, false
+	case 1:
+		return to, false
+	}
+	for short, step := r.abbreviate(key), 1; from < to; step = min(4*step, to) {
 		at := max(to-step, (from+to)/2)
-		switch bytes.Compare(b.key(b.entries[r[at]]), key) {
+		order := cmp.Compare(r.keys[at].short, short)
+		if order == 0 {
+			order = bytes.Compare(b.key(b.entries[r.keys[at].entry]), key)
+		}
+		switch order {
 		case 0:
 			return at, true
 		case -1:
@@ -145,8 +190,8 @@ func (l layer) get(key []byte) (entry, bool) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if r := l.runs[headOf(key)]; r != nil {
-		if at, found := l.search(*r, key); found {
-			return l.seen((*r)[at])
+		if at, found := l.search(r, key); found {
+			return l.seen(r.keys[at].entry)
 		}
 	}
 	return entry{}, false
@@ -195,18 +240,18 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 		h, within = len(c.heads), false
 	}
 	for h = c.start(h, within, true); h >= 0 && h < len(c.heads); h, within = h+c.step, false {
-		r, i := *c.runs[c.heads[h]], 0
+		r, i := c.runs[c.heads[h]], 0
 		if within {
 			at, found := c.search(r, from)
 			i = c.start(at, found, inclusive)
 		} else if c.step < 0 {
-			i = len(r) - 1
+			i = len(r.keys) - 1
 		}
-		for ; i >= 0 && i < len(r); i += c.step {
-			if c.end == len(c.read) || !bytes.HasPrefix(c.key(c.entries[r[i]]), c.prefix) {
+		for ; i >= 0 && i < len(r.keys); i += c.step {
+			if c.end == len(c.read) || !bytes.HasPrefix(c.key(c.entries[r.keys[i].entry]), c.prefix) {
 				return
 			}
-			if e, ok := c.seen(r[i]); ok {
+			if e, ok := c.seen(r.keys[i].entry); ok {
 				c.read[c.end] = e
 				c.end++
 			}

@@ -45,9 +45,9 @@ type journal struct {
 	room int // length of the file
 }
 
-// openJournal begins the journal of a version. Badger must have the one that had the file before.
-func openJournal(dir string, version uint64, previous, size int) (*journal, error) {
-	f, err := os.OpenFile(filepath.Join(dir, journalName(version)), os.O_WRONLY|os.O_CREATE|unix.O_DSYNC, 0o600)
+// openJournal begins the journal of an empty buffer. Badger must have the version that had the file before.
+func openJournal(dir string, b *buffer, previous int) (*journal, error) {
+	f, err := os.OpenFile(filepath.Join(dir, journalName(b.version)), os.O_WRONLY|os.O_CREATE|unix.O_DSYNC, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -58,9 +58,9 @@ func openJournal(dir string, version uint64, previous, size int) (*journal, erro
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	j := &journal{buffer: newBuffer(version, make([]byte, size)), file: f, room: int(info.Size())}
+	j := &journal{buffer: b, file: f, room: int(info.Size())}
 	rand.Read(j.data[saltAt:recordHeader])
-	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], version), uint32(previous)))
+	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], b.version), uint32(previous)))
 	if _, err := f.WriteAt(j.data[:j.used], 0); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
@@ -93,7 +93,8 @@ func (j *journal) write(group []*store.Batch) (layer, error) {
 	j.seal(record)
 	end := j.used
 	if end > j.room {
-		end = min(end+journalStep, len(j.data)) // zeros
+		end = min(end+journalStep, len(j.data))
+		clear(j.data[j.used:end])
 		j.room = end
 	}
 	if _, err := j.file.WriteAt(j.data[at:end], int64(at)); err != nil {

@@ -63,9 +63,8 @@ func (v *views) publish(l layer) {
 	v.newest.layers[0] = l
 }
 
-// moved lets new views read a version from Badger instead of its buffer. It returns the oldest
-// version that any view reads; data overwritten before it is no longer needed.
-func (v *views) moved(version uint64) (oldest uint64) {
+// moved lets new views read a version from Badger instead of its buffer.
+func (v *views) moved(version uint64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.newest.version = version
@@ -74,7 +73,14 @@ func (v *views) moved(version uint64) (oldest uint64) {
 			v.newest.layers[i] = layer{}
 		}
 	}
-	oldest = version
+}
+
+// oldest returns the oldest version that any view reads, now or later. What was overwritten before
+// it is no longer needed, nor are its buffer and earlier ones.
+func (v *views) oldest() uint64 {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	oldest := v.newest.version
 	for open := range v.open {
 		oldest = min(oldest, open)
 	}
