@@ -42,7 +42,10 @@ func (k Key) String() string { return fmt.Sprintf("%d/%d/%s", k.Slot, k.Family, 
 
 // Compare orders keys as they are stored.
 func (k Key) Compare(other Key) int {
-	return cmp.Or(cmp.Compare(k.Slot, other.Slot), cmp.Compare(k.Family, other.Family), strings.Compare(k.Sort, other.Sort))
+	if k.Slot != other.Slot || k.Family != other.Family {
+		return cmp.Or(cmp.Compare(k.Slot, other.Slot), cmp.Compare(k.Family, other.Family))
+	}
+	return strings.Compare(k.Sort, other.Sort)
 }
 
 // Entry is a row with its key.

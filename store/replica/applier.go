@@ -41,7 +41,8 @@ func (s *Store) taken(q queued) work {
 // The finish method of queued work is always called, with an error if the store closes.
 func (s *Store) submit(ctx context.Context, w work) error {
 	brought := queued{w, time.Now()}
-	if err := s.room.Acquire(ctx, w.size()); err != nil {
+	// Waiting for ctx may cost it a timer, so that is done only where there is no space.
+	if ctx.Err() != nil || !s.room.TryAcquire(w.size()) && s.room.Acquire(ctx, w.size()) != nil {
 		return store.ErrOverloaded
 	}
 	s.submitting.RLock()
@@ -49,6 +50,11 @@ func (s *Store) submit(ctx context.Context, w work) error {
 	if s.ctx.Err() != nil { // the applier may have ended, and would not process the work
 		s.room.Release(w.size())
 		return store.ErrEngineClosed
+	}
+	select {
+	case s.queue <- brought:
+		return nil
+	default:
 	}
 	select {
 	case s.queue <- brought:
@@ -253,8 +259,8 @@ func (s *Store) commit(t *txn) error {
 // settleTxn updates the state in memory to that of a durable transaction.
 func (s *Store) settleTxn(t *txn) {
 	now := time.Now()
-	for p, of := range t.parts {
-		s.partitions[p].add(&of.adding, of.record, of.grown, now)
+	for _, p := range t.used {
+		s.partitions[p].add(&t.parts[p], now)
 	}
 	for _, then := range t.then {
 		then()

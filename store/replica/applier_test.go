@@ -11,10 +11,8 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
-	"grapevine/p2p/simnet"
 	"grapevine/store"
 	"grapevine/store/memdb"
-	"grapevine/store/ring"
 )
 
 type anyOrder struct{}
@@ -34,22 +32,8 @@ func (anyOrder) Again() bool                        { return true }
 // than one engine batch.
 func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		net := simnet.New(simnet.Options{})
-		defer net.Close()
-		node := net.Join("node-a", p2p.Addrs{})
-		s, err := Open(Config{
-			Self: "node-a", Engine: memdb.New(), Found: &ring.Cluster{ID: "test"}, Weight: 100,
-			Transport: node.Transport(), Broadcaster: node.Broadcaster(), Members: node.Members(), Router: anyOrder{},
-			Indexed: func(store.Family) bool { return false }, Invalidate: func([]store.Key) {},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() {
-			if err := s.Close(); err != nil {
-				t.Error(err)
-			}
-		}()
+		s, stop := founder(t, memdb.New())
+		defer stop()
 		edits := batch{coordinator: "node-b", number: 1, ring: s.Ring().Digest()}
 		for i := range 60 {
 			k := store.Key{Sort: fmt.Sprint(i)}

@@ -209,6 +209,9 @@ func passOver(err error) bool {
 
 // outcomeOf returns what an error tells about the node that was asked.
 func outcomeOf(err error) Outcome {
+	if err == nil {
+		return Answered
+	}
 	var remote *p2p.RemoteError
 	switch {
 	case errors.Is(err, context.Canceled):

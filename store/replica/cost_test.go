@@ -243,3 +243,18 @@ func TestAStoreIsSteadyOnlyAWhileAfterAllAreInReach(t *testing.T) {
 		steady("later", time.Minute, true)
 	})
 }
+
+func TestAWriteStopsWaitingForCopiesSoonAfterItsClientHasGone(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, simnet.Options{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond}, func(c *cluster) {
+		c.fill(1, "v")
+		c.settle()
+		ctx, cancel := context.WithTimeout(context.Background(), time.Millisecond)
+		defer cancel()
+		began := time.Now()
+		receipt, err := c.on(id(0)).Write(ctx, put(key(0, "gone"), "v"))
+		if took := time.Since(began); err != nil || receipt.Copies != 1 || took > 50*time.Millisecond {
+			t.Errorf("%d copies after %s, %v", receipt.Copies, took, err)
+		}
+	})
+}

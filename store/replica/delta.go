@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"grapevine/crdt"
@@ -99,7 +100,7 @@ func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) err
 
 // consumeDelta decodes a delta. It refuses what no coordinator sends: rows of several
 // partitions, or births and fields under the dot of another write.
-func consumeDelta(b []byte, partitionOf func(store.Slot) store.Partition) (delta, []byte, error) {
+func consumeDelta(b []byte, sorts *texts, partitionOf func(store.Slot) store.Partition) (delta, []byte, error) {
 	var d delta
 	var err error
 	if d.dot, b, err = causal.ConsumeDot(b); err != nil || d.dot.Replica == 0 || d.dot.Seq == 0 || len(b) < 8 {
@@ -111,17 +112,23 @@ func consumeDelta(b []byte, partitionOf func(store.Slot) store.Partition) (delta
 		return d, nil, errMalformed
 	}
 	d.rows = make([]store.Entry, 0, min(count, len(b)/32))
+	var e store.Entry
+	var encoded []byte // of e.Row; new rows without a value are all the same
 	for i := range count {
-		var e store.Entry
-		if e.Key, b, err = consumeKey(b); err != nil {
+		if e.Key, b, err = sorts.consumeKey(b); err != nil {
 			return d, nil, err
 		}
-		if e.Row, b, err = crdt.ConsumeRow(b); err != nil {
-			return d, nil, err
+		if i == 0 || !bytes.HasPrefix(b, encoded) {
+			var rest []byte
+			if e.Row, rest, err = crdt.ConsumeRow(b); err != nil {
+				return d, nil, err
+			}
+			if !d.made(e.Row) {
+				return d, nil, errMalformed
+			}
+			encoded = b[:len(b)-len(rest)]
 		}
-		if !d.made(e.Row) {
-			return d, nil, errMalformed
-		}
+		b = b[len(encoded):]
 		p := partitionOf(e.Key.Slot)
 		if i > 0 && p != d.partition {
 			return d, nil, errMalformed
@@ -201,9 +208,10 @@ func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch
 		return nil, err
 	}
 	out.deltas = make([]delta, 0, min(count, len(b)/64))
+	var sorts texts
 	for range count {
 		var d delta
-		if d, b, err = consumeDelta(b, partitionOf); err != nil {
+		if d, b, err = consumeDelta(b, &sorts, partitionOf); err != nil {
 			return nil, err
 		}
 		out.deltas = append(out.deltas, d)

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"grapevine/store"
 )
@@ -10,6 +11,27 @@ import (
 func appendKey(b []byte, k store.Key) []byte { return new(keyList).append(b, k) }
 
 func consumeKey(b []byte) (store.Key, []byte, error) { return new(keyList).consume(b) }
+
+// texts holds the sorts of keys that are decoded together, several in one allocation.
+type texts struct{ room strings.Builder }
+
+// textsRoom is the memory that one such key can keep in use.
+const textsRoom = 512
+
+// consumeKey decodes a key by itself.
+func (t *texts) consumeKey(b []byte) (store.Key, []byte, error) {
+	head, tail, sort, rest, err := cutKey(b)
+	if err != nil || head+tail > 0 {
+		return store.Key{}, nil, errMalformed
+	}
+	if t.room.Cap()-t.room.Len() < len(sort) {
+		t.room.Reset()
+		t.room.Grow(max(len(sort), min(textsRoom, len(b))))
+	}
+	at := t.room.Len()
+	t.room.Write(sort)
+	return store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2]), Sort: t.room.String()[at:]}, rest, nil
+}
 
 // keyList encodes or decodes keys one after another. The zero keyList takes each by itself, as
 // messages have them.

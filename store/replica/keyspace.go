@@ -56,8 +56,9 @@ func indexKey(family store.Family, sort string) []byte {
 	return append(append(b, spaceIndex, byte(family)), sort...)
 }
 
-func dotKey(p store.Partition, d causal.Dot) []byte {
-	b := make([]byte, 0, 19)
+func dotKey(p store.Partition, d causal.Dot) []byte { return appendDotKey(make([]byte, 0, 19), p, d) }
+
+func appendDotKey(b []byte, p store.Partition, d causal.Dot) []byte {
 	b = binary.BigEndian.AppendUint16(append(b, spaceDots), uint16(p))
 	b = binary.BigEndian.AppendUint64(b, uint64(d.Replica))
 	return binary.BigEndian.AppendUint64(b, d.Seq)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"grapevine/crdt"
+	"grapevine/crdt/causal"
 	"grapevine/store"
 )
 
@@ -60,6 +61,7 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 		}
 		if p := partitions[id]; !p.rec.dropping {
 			p.vector.Add(d)
+			p.ending.AddRange(d.Replica, causal.Range{First: 1, Last: d.Seq})
 			p.tally.logged++
 		}
 		return nil

@@ -37,6 +37,35 @@ type delivery struct {
 	copied   bool                        // one of these does
 	standIns map[p2p.NodeID]standInState // asked to hold it for unreachable owners
 	progress chan struct{}               // closed and replaced when copies may have changed
+	nudge    *time.Timer                 // ends the first progress; nil once that is closed
+}
+
+// nudgeAfter is how long writes wait for their copies without a timer of their own, and without
+// regard to their clients. Few wait longer.
+const nudgeAfter = 50 * time.Millisecond
+
+func newDelivery(set *ownerSet, b batch) *delivery {
+	d := &delivery{
+		topic: set, batch: b, sealed: make(chan struct{}),
+		acked: map[p2p.NodeID]bool{}, progress: make(chan struct{}),
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.nudge = time.AfterFunc(nudgeAfter, d.recheck)
+	return d
+}
+
+// wakesSoon reports whether every progress so far will be closed within nudgeAfter.
+func (d *delivery) wakesSoon() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.nudge != nil
+}
+
+func (d *delivery) recheck() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.wake()
 }
 
 // copies returns how many durable copies there are, including this node's, and how many
@@ -91,6 +120,10 @@ func (d *delivery) arrived() bool {
 }
 
 func (d *delivery) wake() {
+	if d.nudge != nil {
+		d.nudge.Stop()
+		d.nudge = nil
+	}
 	close(d.progress)
 	d.progress = make(chan struct{})
 }
@@ -145,10 +178,7 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 	d = o.open[set]
 	if d == nil || d.size+size > maxBatchBytes {
 		o.next++
-		d = &delivery{
-			topic: set, batch: start(), sealed: make(chan struct{}),
-			acked: map[p2p.NodeID]bool{}, progress: make(chan struct{}),
-		}
+		d = newDelivery(set, start())
 		d.batch.number = o.next
 		o.pending[o.next], o.open[set], isNew = d, d, true
 		o.order = append(o.order, d)
@@ -252,9 +282,7 @@ func (o *outbox) recheck() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, d := range o.pending {
-		d.mu.Lock()
-		d.wake()
-		d.mu.Unlock()
+		d.recheck()
 	}
 }
 

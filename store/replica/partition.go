@@ -18,6 +18,8 @@ type partition struct {
 	// it, and only after the commit, so that the effects of every dot in it are in the
 	// engine.
 	vector *causal.Vector
+	// ending has all logged dots that ended a birth, and others. Only the applier uses it.
+	ending causal.Vector
 	rec    *record
 	digest uint64 // of vector; 0 if not computed
 	tally  tally
@@ -163,20 +165,29 @@ func (p *partition) missing(v *causal.Vector) *causal.Vector {
 	return p.vector.Missing(v)
 }
 
-// add applies the result of a commit: new dots, a new record unless it is nil, and the
-// change of the tally.
-func (p *partition) add(dots *causal.Vector, rec *record, grown tally, now time.Time) {
+// add applies the result of a commit.
+func (p *partition) add(of *part, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !dots.Empty() {
-		p.vector.Merge(dots)
+	if !of.adding.Empty() {
+		p.vector.Merge(&of.adding)
 		p.digest, p.added = 0, now
 	}
-	if rec != nil {
+	if of.ends {
+		p.mayHaveEnded(&of.adding)
+	}
+	if rec := of.record; rec != nil {
 		p.taken += one(p.rec.snapshot != nil && rec.snapshot == nil)
 		p.rec = rec
 	}
-	p.tally.add(grown)
+	p.tally.add(of.grown)
+}
+
+// mayHaveEnded adds dots to ending, and all earlier ones so that it stays small.
+func (p *partition) mayHaveEnded(dots *causal.Vector) {
+	for _, r := range dots.Replicas() {
+		p.ending.AddRange(r, causal.Range{First: 1, Last: dots.Max(r)})
+	}
 }
 
 // vanish resets the state of a copy that is being dropped. Its entries in the engine only

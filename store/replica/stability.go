@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -148,7 +149,7 @@ func (w *pruning) add(t *txn) error {
 	}
 	rec := t.record(w.partition)
 	for _, e := range moving {
-		t.batch.Delete(dotKey(w.partition, e.dot))
+		t.batch.Delete(t.keep(appendDotKey(t.bytes, w.partition, e.dot)))
 		rec.base.Add(e.dot)
 	}
 	t.grow(w.partition).logged -= len(moving)
@@ -156,35 +157,48 @@ func (w *pruning) add(t *txn) error {
 	return nil
 }
 
-// collect returns the stable entries of the log, up to pruneChunk.
+// collect returns the stable entries of the log, up to pruneChunk. It reads only those that may
+// have ended a birth: most dots add rows, and their entries have left the engine's memory.
 func (w *pruning) collect(t *txn) (entries []logEntry, err error) {
-	wanted := t.peek(w.partition).base.Missing(w.stable)
+	p := t.s.partitions[w.partition]
+	wanted := t.peek(w.partition).base.Missing(w.stable).Intersect(p.vector)
 	for _, replica := range wanted.Replicas() {
+		ending := p.ending.Max(replica)
 		for _, r := range wanted.Ranges(replica) {
-			first := dotKey(w.partition, causal.Dot{Replica: replica, Seq: r.First})
-			var failed error
-			err = t.snapshot.Scan(first[:len(first)-8], first, false, func(key, value []byte) bool {
-				_, dot, err := parseDotKey(key)
-				if failed = err; err != nil || dot.Seq > r.Last || len(entries) == pruneChunk {
-					return false
+			if r.First <= ending {
+				if entries, err = w.read(t, entries, replica, causal.Range{First: r.First, Last: min(r.Last, ending)}); err != nil {
+					return nil, err
 				}
-				e := logEntry{dot: dot}
-				failed = eachTouched(value, func(_ []byte, ended []causal.Dot) error {
-					e.ended = append(e.ended, ended...)
-					return nil
-				})
-				entries = append(entries, e)
-				return failed == nil
-			})
-			if err == nil {
-				err = failed
 			}
-			if err != nil || len(entries) == pruneChunk {
-				return entries, err
+			for seq := max(r.First, ending+1); seq <= r.Last && len(entries) < pruneChunk; seq++ {
+				entries = append(entries, logEntry{dot: causal.Dot{Replica: replica, Seq: seq}})
+			}
+			if len(entries) == pruneChunk {
+				return entries, nil
 			}
 		}
 	}
 	return entries, nil
+}
+
+// read appends entries of the log, up to pruneChunk in all.
+func (w *pruning) read(t *txn, entries []logEntry, replica causal.Replica, r causal.Range) ([]logEntry, error) {
+	first := dotKey(w.partition, causal.Dot{Replica: replica, Seq: r.First})
+	var failed error
+	err := t.snapshot.Scan(first[:len(first)-8], first, false, func(key, value []byte) bool {
+		_, dot, err := parseDotKey(key)
+		if failed = err; err != nil || dot.Seq > r.Last || len(entries) == pruneChunk {
+			return false
+		}
+		e := logEntry{dot: dot}
+		failed = eachTouched(value, func(_ []byte, ended []causal.Dot) error {
+			e.ended = append(e.ended, ended...)
+			return nil
+		})
+		entries = append(entries, e)
+		return failed == nil
+	})
+	return entries, errors.Join(err, failed)
 }
 
 // closure returns the largest subset of entries that keeps base closed.

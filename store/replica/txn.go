@@ -18,15 +18,17 @@ import (
 type txn struct {
 	s        *Store
 	snapshot store.Snapshot
-	rows     map[store.Key]*staged
-	slab     []staged // where most of rows lie
+	rows     map[uint64]*staged // by the hash of their keys
+	slab     []staged           // where most of rows lie
 	dirty    []*staged
-	parts    map[store.Partition]*part
+	parts    []part            // by partition
+	used     []store.Partition // whose parts are not zero
 	batch    store.Batch
 	bytes    []byte // where most keys and values of batch lie
 	changes  []store.Change
 	stale    []store.Key // of the rows that are changed or deleted
 	touched  []touched   // by the last delta
+	named    []*staged   // by the last write or delta
 	staged   int         // estimated bytes of staged rows
 	clock    hlc.Timestamp
 	identity identity
@@ -37,6 +39,8 @@ type txn struct {
 type staged struct {
 	key     store.Key
 	trace   trace
+	next    *staged // an earlier one with the same hash
+	unread  bool
 	row     crdt.Row
 	size    int  // of the entry in the engine, 0 if there is none
 	existed bool // it was visible to readers before
@@ -49,6 +53,7 @@ type part struct {
 	seenBy
 	record *record // a modified copy, or nil
 	grown  tally
+	ends   bool // a dot that it adds has ended a birth
 }
 
 // fewRows is the size of a map of rows that is cleared quickly.
@@ -58,20 +63,23 @@ const fewRows = 256
 func (s *Store) newTxn(snapshot store.Snapshot) *txn {
 	t := s.spare
 	if t == nil || faulty(ackBeforeFsync) {
-		t = &txn{rows: map[store.Key]*staged{}, parts: map[store.Partition]*part{}}
+		t = &txn{rows: map[uint64]*staged{}}
 		s.spare = t
 	}
 	if cap(t.slab) > max(fewRows, 16*len(t.rows)) { // clear would go through all that the map has ever needed
 		for i := range t.slab {
-			delete(t.rows, t.slab[i].key)
+			delete(t.rows, t.slab[i].trace.hash)
 		}
 	}
 	clear(t.rows)
-	clear(t.parts)
+	for _, p := range t.used {
+		t.parts[p] = part{}
+	}
+	clear(t.named)
 	clear(t.slab)
 	*t = txn{
-		s: s, snapshot: snapshot, identity: s.identity.now(), rows: t.rows, parts: t.parts, slab: t.slab[:0], dirty: t.dirty[:0],
-		batch: store.Batch{Ops: t.batch.Ops[:0]}, bytes: t.bytes[:0], changes: t.changes[:0], stale: t.stale[:0], touched: t.touched,
+		s: s, snapshot: snapshot, identity: s.identity.now(), rows: t.rows, parts: t.parts, used: t.used[:0], slab: t.slab[:0], dirty: t.dirty[:0],
+		batch: store.Batch{Ops: t.batch.Ops[:0]}, bytes: t.bytes[:0], changes: t.changes[:0], stale: t.stale[:0], touched: t.touched, named: t.named[:0],
 	}
 	return t
 }
@@ -87,10 +95,12 @@ func (t *txn) keep(appended []byte) []byte {
 func (t *txn) size() int { return t.batch.Size() + t.staged }
 
 func (t *txn) part(p store.Partition) *part {
-	of := t.parts[p]
-	if of == nil {
-		of = new(part)
-		of.applied, t.parts[p] = t.s.partitions[p].vector, of
+	if t.parts == nil {
+		t.parts = make([]part, len(t.s.partitions))
+	}
+	of := &t.parts[p]
+	if of.applied == nil {
+		of.applied, t.used = t.s.partitions[p].vector, append(t.used, p)
 	}
 	return of
 }
@@ -108,8 +118,8 @@ func (t *txn) record(p store.Partition) *record {
 
 // peek returns the partition's record for reading. Only the applier replaces it.
 func (t *txn) peek(p store.Partition) *record {
-	if of := t.parts[p]; of != nil && of.record != nil {
-		return of.record
+	if t.parts != nil && t.parts[p].record != nil {
+		return t.parts[p].record
 	}
 	return t.s.partitions[p].rec
 }
@@ -120,32 +130,44 @@ func (t *txn) stores(p store.Partition) bool { return t.s.stores(p) && !t.peek(p
 // grow returns the change of the partition's tally, for modification.
 func (t *txn) grow(p store.Partition) *tally { return &t.part(p).grown }
 
-func (t *txn) read(k store.Key) (r *staged, err error) {
-	if r, ok := t.rows[k]; ok {
-		return r, nil
+// stage returns the row of a key, which may be unread.
+func (t *txn) stage(k store.Key) *staged {
+	trace := t.s.traceOf(k)
+	first := t.rows[trace.hash]
+	for r := first; r != nil; r = r.next {
+		if r.key == k {
+			return r
+		}
 	}
-	r = t.stage(k)
-	if !t.s.young.lacks(t.s.partitionOf(k.Slot), r.trace) {
-		r.row, r.size, err = readRow(t.snapshot, k)
-		r.existed, r.marked = r.row.Exists(), len(r.row.Removed) > 0
-	}
-	return r, err
+	t.slab = append(t.slab, staged{key: k, trace: trace, next: first, unread: true})
+	r := &t.slab[len(t.slab)-1]
+	t.rows[trace.hash] = r
+	return r
 }
 
-// stage enters a row as absent.
-func (t *txn) stage(k store.Key) *staged {
-	t.slab = append(t.slab, staged{key: k, trace: t.s.traceOf(k)})
-	r := &t.slab[len(t.slab)-1]
-	t.rows[k] = r
-	return r
+// load reads the unread among rows. The processor looks up many in the filter at a time.
+func (t *txn) load(p store.Partition, rows ...*staged) (err error) {
+	for _, r := range rows {
+		if r.unread && !t.s.young.lacks(p, r.trace) {
+			if r.row, r.size, err = readRow(t.snapshot, r.key); err != nil {
+				return err
+			}
+			r.existed, r.marked = r.row.Exists(), len(r.row.Removed) > 0
+		}
+		r.unread = false
+	}
+	return nil
+}
+
+func (t *txn) read(k store.Key) (*staged, error) {
+	r := t.stage(k)
+	return r, t.load(t.s.partitionOf(k.Slot), r)
 }
 
 // drop deletes a row without reading it. Later work in the transaction does not find it.
 func (t *txn) drop(k store.Key) {
-	if r := t.rows[k]; r != nil {
-		r.dirty = false
-	}
-	t.stage(k)
+	r := t.stage(k)
+	*r = staged{key: k, trace: r.trace, next: r.next}
 	t.stale = append(t.stale, k)
 	t.batch.Delete(dataKey(k))
 	if t.s.cfg.Indexed(k.Family) {
@@ -176,18 +198,21 @@ func readRowIn(room []byte, snapshot store.Snapshot, k store.Key) (row crdt.Row,
 // merge merges a change or a remote state into a row.
 func (t *txn) merge(k store.Key, mine causal.Context, remote crdt.Row, theirs causal.Context) error {
 	r, err := t.read(k)
-	if err != nil {
-		return err
+	if err == nil {
+		t.mergeInto(r, mine, remote, theirs)
 	}
+	return err
+}
+
+func (t *txn) mergeInto(r *staged, mine causal.Context, remote crdt.Row, theirs causal.Context) {
 	if !r.dirty {
 		t.staged += valueBytes(r.row) // the whole row is written, however small the change
-		t.dirty, t.stale = append(t.dirty, r), append(t.stale, k)
+		t.dirty, t.stale = append(t.dirty, r), append(t.stale, r.key)
 	}
-	ended := t.peek(t.s.partitionOf(k.Slot)).snapshot.withEnded(k, r.row, remote)
+	ended := t.peek(t.s.partitionOf(r.key.Slot)).snapshot.withEnded(r.key, r.row, remote)
 	r.row = crdt.Merge(ended, mine, remote, theirs)
 	r.dirty = true
-	t.staged += valueBytes(remote) + 3*len(k.Sort) + 192
-	return nil
+	t.staged += valueBytes(remote) + 3*len(r.key.Sort) + 192
 }
 
 // cellBytes is the approximate size of an encoded counter cell.
@@ -208,58 +233,74 @@ func valueBytes(r crdt.Row) int {
 // changes nothing, the delta has no rows.
 func (t *txn) coordinate(l *localWrite) (delta, error) {
 	p, w := l.partition, l.write
-	for _, m := range w.Mutations {
-		r, err := t.read(m.Key)
-		if err != nil {
-			return delta{}, err
-		}
+	t.named = t.named[:0]
+	for i := range w.Mutations {
+		t.named = append(t.named, t.stage(w.Mutations[i].Key))
+	}
+	if err := t.load(p, t.named...); err != nil {
+		return delta{}, err
+	}
+	for i, r := range t.named {
+		m := &w.Mutations[i]
 		if unseen := l.blind || !r.row.Exists(); l.standIn && unseen && (m.Op != store.Put || m.If == store.IfExists) {
 			return delta{}, store.ErrUnavailable // the owners may have the row, or a newer one
 		}
 		if m.If == store.IfAbsent && r.row.Exists() {
-			return t.standing(p, w), store.ErrExists
+			return standing(p, t.named), store.ErrExists
 		}
 		if m.If == store.IfExists && !r.row.Exists() {
 			return delta{}, store.ErrNotFound
 		}
 	}
-	d := delta{partition: p, dot: t.nextDot(p), time: t.s.clock.Now(), rows: make([]store.Entry, 0, len(w.Mutations))}
-	for _, m := range w.Mutations {
-		if change := t.change(m, d.dot, d.time); !change.IsZero() {
-			d.rows = append(d.rows, store.Entry{Key: m.Key, Row: change})
-		}
-	}
-	if len(d.rows) == 0 {
-		return t.standing(p, w), nil
+	d := delta{partition: p, dot: t.nextDot(p), time: t.s.clock.Now()}
+	changed := d.change(t.named, w.Mutations)
+	if len(changed) == 0 {
+		return standing(p, t.named), nil
 	}
 	t.clock = d.time
-	return d, t.apply(&d)
+	if !t.context(p).Contains(d.dot) {
+		t.applyTo(changed, &d)
+	}
+	return d, nil
 }
 
 // standing returns the delta without rows of a write that changes nothing. Its dot is
 // that of the newest birth among the rows, or zero if none exists.
-func (t *txn) standing(p store.Partition, w store.Write) delta {
+func standing(p store.Partition, rows []*staged) delta {
 	var newest crdt.Birth
-	for _, m := range w.Mutations {
-		if r := t.rows[m.Key]; r != nil {
-			if birth, ok := r.row.Last(); ok && birth.Time >= newest.Time {
-				newest = birth
-			}
+	for _, r := range rows {
+		if birth, ok := r.row.Last(); ok && birth.Time >= newest.Time {
+			newest = birth
 		}
 	}
 	return delta{partition: p, dot: newest.Dot}
 }
 
-// change returns the effect of a mutation on its row as this coordinator sees it.
-func (t *txn) change(m store.Mutation, dot causal.Dot, now hlc.Timestamp) crdt.Row {
-	change := changeOf(t.rows[m.Key].row, m, dot, now)
-	if m.Ends != nil {
-		change = change.EndingOnly(m.Ends)
+// change gives the delta the effects of mutations on their rows. It returns those that are
+// affected, in the memory of rows.
+func (d *delta) change(rows []*staged, ms []store.Mutation) (changed []*staged) {
+	d.rows, changed = make([]store.Entry, 0, len(ms)), rows[:0]
+	var bare crdt.Row // a new row without a value is like any other
+	for i, r := range rows {
+		m, change := &ms[i], bare
+		isBare := m.Op == store.Put && len(m.Value)+len(m.Fields) == 0 && !r.row.Exists()
+		if !isBare || bare.IsZero() {
+			change = changeOf(r.row, m, d.dot, d.time)
+		}
+		if isBare {
+			bare = change
+		}
+		if m.Ends != nil {
+			change = change.EndingOnly(m.Ends)
+		}
+		if !change.IsZero() {
+			d.rows, changed = append(d.rows, store.Entry{Key: m.Key, Row: change}), append(changed, r)
+		}
 	}
-	return change
+	return changed
 }
 
-func changeOf(row crdt.Row, m store.Mutation, dot causal.Dot, now hlc.Timestamp) crdt.Row {
+func changeOf(row crdt.Row, m *store.Mutation, dot causal.Dot, now hlc.Timestamp) crdt.Row {
 	switch m.Op {
 	case store.Remove:
 		return row.Remove()
@@ -298,18 +339,28 @@ func (t *txn) nextDot(p store.Partition) causal.Dot {
 
 // apply merges a delta, unless its dot is already applied.
 func (t *txn) apply(d *delta) error {
-	ctx := t.context(d.partition)
-	if ctx.Contains(d.dot) {
+	if t.context(d.partition).Contains(d.dot) {
 		return nil
 	}
-	for _, e := range d.rows {
-		if err := t.merge(e.Key, ctx, e.Row, causal.Nothing{}); err != nil {
-			return err
-		}
+	t.named = t.named[:0]
+	for i := range d.rows {
+		t.named = append(t.named, t.stage(d.rows[i].Key))
+	}
+	err := t.load(d.partition, t.named...)
+	if err == nil {
+		t.applyTo(t.named, d)
+	}
+	return err
+}
+
+// applyTo merges a new delta into its rows.
+func (t *txn) applyTo(rows []*staged, d *delta) {
+	ctx := t.context(d.partition)
+	for i, r := range rows {
+		t.mergeInto(r, ctx, d.rows[i].Row, causal.Nothing{})
 	}
 	t.touched = d.touched(t.touched[:0])
 	t.enter(d.partition, d.dot, t.touched)
-	return nil
 }
 
 // applyPage merges the rows that an owner sent for the dots that this node missed. It
@@ -342,13 +393,13 @@ func (t *txn) applyPage(pg *page) error {
 
 // enter adds a dot to the context, the log of dots and the change log.
 func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
-	keys := make([]store.Key, len(rows))
+	of, keys := t.part(p), make([]store.Key, len(rows))
 	for i, r := range rows {
-		keys[i] = r.key
+		keys[i], of.ends = r.key, of.ends || len(r.ended) > 0
 	}
-	t.context(p).adding.Add(d)
-	t.batch.Put(dotKey(p, d), t.keep(appendTouched(t.bytes, packed(), rows)))
-	t.grow(p).logged++
+	of.adding.Add(d)
+	of.grown.logged++
+	t.batch.Put(t.keep(appendDotKey(t.bytes, p, d)), t.keep(appendTouched(t.bytes, packed(), rows)))
 	t.changes = append(t.changes, store.Change{Partition: p, Dot: d, Keys: keys})
 }
 
@@ -357,6 +408,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 func (t *txn) finish(after uint64) {
 	for _, r := range t.dirty {
 		if r.dirty {
+			r.dirty = false // one that was dropped and written again is listed twice
 			t.put(r.key, r)
 		}
 	}
@@ -367,9 +419,9 @@ func (t *txn) finish(after uint64) {
 		}
 		t.batch.Put(changeKey(after), t.keep(appendChanges(t.bytes, t.changes)))
 	}
-	for p, of := range t.parts {
-		if of.record != nil {
-			t.batch.Put(recordKey(p), of.record.encode())
+	for _, p := range t.used {
+		if rec := t.parts[p].record; rec != nil {
+			t.batch.Put(recordKey(p), rec.encode())
 		}
 	}
 	if t.clock > 0 {

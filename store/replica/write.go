@@ -187,8 +187,8 @@ func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delive
 	if durability != store.Default {
 		patience = durableWait
 	}
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
+	var deadline <-chan time.Time
+	began := time.Now()
 	for {
 		have, possible, progress := d.copies(s.alive, ownersOnly)
 		receipt.Copies = have
@@ -196,9 +196,16 @@ func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delive
 		if have >= wanted || have >= possible && !enlisted { // nothing to wait for
 			return receipt, enough(have, wanted, durability)
 		}
+		if d.wakesSoon() {
+			<-progress
+			continue
+		}
+		if deadline == nil {
+			deadline = time.After(patience - time.Since(began))
+		}
 		select {
 		case <-progress:
-		case <-deadline.C:
+		case <-deadline:
 			return receipt, enough(have, wanted, durability)
 		case <-ctx.Done():
 			return receipt, enough(have, wanted, durability)

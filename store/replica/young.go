@@ -27,15 +27,11 @@ type generation struct {
 	keys    int
 }
 
-// trace is what young keeps of a key. One without a stamp has the zero trace.
+// trace is what young keeps of a key. The stamp is 0 if it has none.
 type trace struct{ stamp, hash uint64 }
 
 func (s *Store) traceOf(k store.Key) trace {
-	stamp := s.cfg.Stamp(k)
-	if stamp == 0 {
-		return trace{}
-	}
-	return trace{stamp, xxh3.HashStringSeed(k.Sort, uint64(k.Family))}
+	return trace{s.cfg.Stamp(k), xxh3.HashStringSeed(k.Sort, uint64(k.Slot)<<8|uint64(k.Family))}
 }
 
 // bits returns four bits of one word, so that a key costs one access to memory.

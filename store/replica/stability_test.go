@@ -1,0 +1,90 @@
+package replica
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/store"
+	"grapevine/store/memdb"
+	"grapevine/store/ring"
+)
+
+// lasting is an engine that outlives its store.
+type lasting struct{ store.Engine }
+
+func (lasting) Close() error { return nil }
+
+// The second of three writes ends a birth that has not arrived.
+func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			engine := lasting{memdb.New()}
+			s, stop := founder(t, engine)
+			defer func() { stop() }()
+			dot := func(seq uint64) causal.Dot { return causal.Dot{Replica: 1, Seq: seq} }
+			late := causal.Dot{Replica: 2, Seq: 1}
+			push := func(d causal.Dot, change crdt.Row) {
+				b := batch{coordinator: "node-b", ring: s.Ring().Digest(), deltas: []delta{{dot: d, time: 1, rows: []store.Entry{{Row: change}}}}}
+				if _, err := s.handlePush(t.Context(), "node-b", b.encode()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			logged := func() string {
+				if err := s.prune(0); err != nil {
+					t.Fatal(err)
+				}
+				left := causal.NewVector()
+				err := engine.View(func(snapshot store.Snapshot) error {
+					return scanAll(snapshot, spaceDots, func(key, _ []byte) error {
+						_, d, err := parseDotKey(key)
+						left.Add(d)
+						return err
+					})
+				})
+				if err != nil || int(left.Len()) != s.Status()[0].Log {
+					t.Fatalf("%d are logged and %d counted: %v", left.Len(), s.Status()[0].Log, err)
+				}
+				return string(left.Append(nil))
+			}
+			push(dot(1), crdt.Row{}.Put(dot(1), 1, nil))
+			push(dot(2), crdt.Row{Removed: []causal.Dot{late}})
+			if restarted {
+				stop()
+				s, stop = founder(t, engine)
+			}
+			push(dot(3), crdt.Row{}.Put(dot(3), 1, nil))
+			want := causal.NewVector()
+			if want.Add(dot(2)); logged() != string(want.Append(nil)) {
+				t.Errorf("restarted %v: the log has %q, and should have only the removal", restarted, logged())
+			}
+			if push(late, crdt.Row{}.Put(late, 1, nil)); logged() != string(causal.NewVector().Append(nil)) {
+				t.Errorf("restarted %v: the log has %q, and should be empty", restarted, logged())
+			}
+		})
+	}
+}
+
+// founder opens a store that is the only member of its ring.
+func founder(t *testing.T, engine store.Engine) (s *Store, stop func()) {
+	t.Helper()
+	net := simnet.New(simnet.Options{})
+	node := net.Join("node-a", p2p.Addrs{})
+	s, err := Open(Config{
+		Self: "node-a", Engine: engine, Found: &ring.Cluster{ID: "test"}, Weight: 100,
+		Transport: node.Transport(), Broadcaster: node.Broadcaster(), Members: node.Members(), Router: anyOrder{},
+		Indexed: func(store.Family) bool { return false }, Invalidate: func([]store.Key) {},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+		net.Close()
+	}
+}
