@@ -50,8 +50,7 @@ func (n *Node) followLogIns() (err error) {
 		return fmt.Errorf("the topic of log-ins: %w", err)
 	}
 	n.parts.add("the topic of log-ins", n.logIns.Close)
-	caches := append(slices.Clone(*n.caches.Load()), n.live.Invalidate)
-	n.caches.Store(&caches)
+	n.addCache(n.live.Invalidate)
 	return nil
 }
 

@@ -145,12 +145,12 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	// The pages that texts keeps are made from the caches before it.
 	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
-	n.cached = cachesOf(accounts, relations, texts, timelines)
-	if err := metrics.Register(n.cached); err != nil {
-		return fmt.Errorf("metrics of caches: %w", err)
-	}
 	if err := n.startFanout(metrics); err != nil {
 		return err
+	}
+	n.cached = cachesOf(accounts, relations, texts, timelines, n.fanout)
+	if err := metrics.Register(n.cached); err != nil {
+		return fmt.Errorf("metrics of caches: %w", err)
 	}
 	n.files = n.startFiles()
 	n.objects = objects.New(objects.Config{
@@ -262,6 +262,12 @@ func (n *Node) coordinated(p store.Partition, dot causal.Dot, rows []store.Entry
 	}
 }
 
+// addCache has one more cache told of changes. It is for the node's start.
+func (n *Node) addCache(invalidate store.Invalidator) {
+	caches := append(slices.Clone(*n.caches.Load()), invalidate)
+	n.caches.Store(&caches)
+}
+
 func (n *Node) invalidate(keys []store.Key) {
 	caches := n.caches.Load()
 	if caches == nil {
@@ -279,9 +285,12 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
 		Announce:    func(done []store.Seen) { news.announce(done) },
 		Steady:      n.store.Steady,
+		Current:     n.store.Current,
 		PushLimit:   n.deps.PushLimit,
+		Gather:      10 * time.Millisecond,
 		Logger:      n.log, Metrics: metrics,
 	})
+	n.addCache(n.fanout.Invalidate)
 	var err error
 	if news, err = newProgress(n.deps.Broadcaster, n.log, n.fanout.Done); err != nil {
 		return err

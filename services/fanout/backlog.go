@@ -2,7 +2,6 @@ package fanout
 
 import (
 	"cmp"
-	"container/list"
 	"slices"
 	"time"
 
@@ -30,14 +29,14 @@ type item struct {
 	graves []store.Key
 	due    time.Time
 	done   bool
-	place  *list.Element
 	twin   *item // an earlier entry of the log for the same write
 }
 
 // backlog holds the items in log order. The durable cursor stays before the first of
 // them.
 type backlog struct {
-	items    *list.List // of *item, ascending by seq
+	items    []*item // ascending by seq; some after the first may be done
+	undone   int
 	bySeen   map[store.Seen]*item
 	told     recent // writes announced by another node before they were applied here, or while this one led
 	settled  recent // writes announced otherwise, but before they were read from the log
@@ -47,17 +46,17 @@ type backlog struct {
 }
 
 func newBacklog() *backlog {
-	return &backlog{items: list.New(), bySeen: map[store.Seen]*item{}, told: newRecent(maxTold), settled: newRecent(maxSettled)}
+	return &backlog{bySeen: map[store.Seen]*item{}, told: newRecent(maxTold), settled: newRecent(maxSettled)}
 }
 
 func (b *backlog) begin(after uint64) { b.read, b.begun = after, true }
 
-func (b *backlog) len() int { return b.items.Len() }
+func (b *backlog) len() int { return b.undone }
 
 // cursor returns the last change up to which everything is done.
 func (b *backlog) cursor() uint64 {
-	if first := b.items.Front(); first != nil {
-		return first.Value.(*item).seq - 1
+	if len(b.items) > 0 {
+		return b.items[0].seq - 1
 	}
 	return b.read
 }
@@ -75,7 +74,7 @@ func (b *backlog) add(c store.Change, now time.Time) *item {
 		return nil
 	}
 	it := &item{seq: c.Seq, seen: seen, keys: keys, read: now, replayed: !b.replayed, everywhere: everywhere}
-	it.place = b.items.PushBack(it)
+	b.items, b.undone = append(b.items, it), b.undone+1
 	if !everywhere {
 		it.twin = b.bySeen[seen]
 		b.bySeen[seen] = it
@@ -95,7 +94,13 @@ func (b *backlog) finish(it *item) {
 		return
 	}
 	it.done = true
-	b.items.Remove(it.place)
+	b.undone--
+	for len(b.items) > 0 && b.items[0].done {
+		b.items[0], b.items = nil, b.items[1:]
+	}
+	if len(b.items) > 2*b.undone+readChunk { // behind one that takes long
+		b.items = slices.DeleteFunc(b.items, func(it *item) bool { return it.done })
+	}
 	if b.bySeen[it.seen] == it {
 		delete(b.bySeen, it.seen)
 	}
@@ -127,11 +132,14 @@ func (b *backlog) caughtUp() {
 	b.settled.age()
 }
 
-// consequential returns the keys that have consequences, in a new array.
-func consequential(keys []store.Key) []store.Key {
-	var found []store.Key
-	for _, k := range keys {
-		if schema.KindOf(k.Family).HasConsequences() {
+// consequential returns the keys that have consequences. They must not be modified.
+func consequential(keys []store.Key) (found []store.Key) {
+	for i, k := range keys {
+		switch {
+		case !schema.KindOf(k.Family).HasConsequences():
+		case found == nil:
+			found = keys[i : i+1 : i+1]
+		default:
 			found = append(found, k)
 		}
 	}

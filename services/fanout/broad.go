@@ -24,48 +24,31 @@ func (d *derivation) deliver(ctx context.Context, author, id string, a schema.Au
 	if a.Visibility == social.Direct {
 		return d.address(ctx, author, id, a.Mentions, entry)
 	}
-	broad, err := d.broad(author)
+	r, err := d.readerships.of(d.reads, author)
 	if err != nil {
 		return err
 	}
-	if first, ok := broad.First(); ok && (entry || social.TimeOf(id).After(first.Time.Time())) {
+	if r.broad != 0 && (entry || social.TimeOf(id).After(r.broad.Time())) {
 		return nil // merged when homes are read, and never pushed
 	}
 	readers := 0
-	err = d.eachFollower(author, func(e store.Entry) error {
+	visit := func(follower string) error {
 		if readers++; entry && readers > d.pushLimit {
 			return errTooMany
 		}
-		return d.add(ctx, present(schema.Home(schema.Other(e.Key), id), entry))
-	})
+		return d.add(ctx, present(schema.Home(follower, id), entry))
+	}
+	if r.many {
+		err = d.each(schema.FamilyFollower, schema.User(author), func(e store.Entry) error { return visit(schema.Other(e.Key)) })
+	}
+	d.gathered = slices.Grow(d.gathered, len(r.followers))
+	for i := 0; i < len(r.followers) && err == nil; i++ {
+		err = visit(r.followers[i])
+	}
 	if errors.Is(err, errTooMany) {
 		return d.broaden(ctx, author)
 	}
 	return err
-}
-
-// eachFollower visits the followers of an author, which it reads once for all posts of a
-// derivation if they are few. A follow that changes meanwhile comes later in the lane.
-func (d *derivation) eachFollower(author string, visit func(store.Entry) error) (err error) {
-	page, known := d.followers[author]
-	if !known {
-		if page, err = d.rows.Scan(d.reads, schema.Of(schema.FamilyFollower, author, "", false, pageRows)); err != nil {
-			return err
-		}
-		if len(page) == pageRows {
-			return d.each(schema.FamilyFollower, schema.User(author), visit)
-		}
-		if len(d.followers) < rememberedAuthors {
-			d.followers[author] = page
-		}
-	}
-	d.gathered = slices.Grow(d.gathered, len(page))
-	for _, e := range page {
-		if err := visit(e); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // address adds a direct post to the homes and conversations of the users it is for, or

@@ -13,25 +13,24 @@ import (
 
 // Limits on a derivation's memory.
 const (
-	pageRows          = 500  // rows of one scan
-	gatherLimit       = 1000 // mutations gathered before they are sent
-	rememberedAuthors = 4    // whose followers are kept
+	pageRows    = 500  // rows of one scan
+	gatherLimit = 1000 // mutations gathered before they are sent
 )
 
 // derivation turns changed keys into mutations, based on the current rows.
 type derivation struct {
-	rows      store.Rows
-	out       *outbox
-	backfill  int
-	pushLimit int
-	reads     context.Context // the context for reads
-	again     bool            // the consequences may have been written before
-	gathered  []store.Mutation
-	since     map[store.Key]hlc.Timestamp // rows to write again if they are older than this
-	inboxes   map[string]bool             // users whose inboxes may be too long
-	operators func(context.Context) []schema.Hook
-	followers map[string][]store.Entry // by author, where they fit a page
-	graves    map[store.Key]bool       // author post rows of deleted posts, to be removed later
+	rows        store.Rows
+	out         *outbox
+	backfill    int
+	pushLimit   int
+	reads       context.Context // the context for reads
+	again       bool            // the consequences may have been written before
+	gathered    []store.Mutation
+	since       map[store.Key]hlc.Timestamp // rows to write again if they are older than this
+	inboxes     map[string]bool             // users whose inboxes may be too long
+	operators   func(context.Context) []schema.Hook
+	readerships *readerships
+	graves      map[store.Key]bool // author post rows of deleted posts, to be removed later
 }
 
 func (d *derivation) derive(ctx context.Context, keys []store.Key) error {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/time/rate"
 
 	"grapevine/store"
 )
@@ -55,10 +56,16 @@ type Config struct {
 	// PartitionOf returns the partition of a slot, by which mutations are grouped into
 	// writes.
 	PartitionOf func(store.Slot) store.Partition
+	// Current reports whether this node serves a slot, so that Invalidate is called for all its
+	// changes. Nil means never; then nothing is cached.
+	Current func(context.Context, store.Slot) bool
 	// Announce tells the other owners, on a best-effort basis, for which writes the
 	// consequences are written; they pass it to Done. It must not block. Nil tells
 	// nobody.
 	Announce func(done []store.Seen)
+	// Gather is how often a busy worker reads the log, so that it wakes less often and consequences
+	// share writes. 0 means at every change.
+	Gather time.Duration
 	// TakeOver is how long another node may leave work undone. 0 means 5 s.
 	TakeOver time.Duration
 	// MaxPending bounds the changes held in memory, and the pairs that wait for their
@@ -81,6 +88,9 @@ type Config struct {
 func (c *Config) setDefaults() {
 	if c.Announce == nil {
 		c.Announce = func([]store.Seen) {}
+	}
+	if c.Current == nil {
+		c.Current = func(context.Context, store.Slot) bool { return false }
 	}
 	if c.Lags == nil {
 		c.Lags = func(store.Partition) bool { return false }
@@ -120,15 +130,19 @@ const (
 	saveEvery = time.Second            // between durable cursors, while they move
 )
 
+// gatherBurst is how many reads of the log may be sooner than Config.Gather.
+const gatherBurst = 16
+
 // Worker is the fan-out of one node.
 type Worker struct {
-	cfg     Config
-	out     *outbox
-	hooks   operators
-	metrics *metrics
-	slots   chan struct{} // one per partition worked on
-	lanes   *crew         // goroutines of lanes and of the review, which Run waits for
-	unsaved bool          // the cursor could not be saved last time
+	cfg         Config
+	out         *outbox
+	hooks       operators
+	readerships *readerships
+	metrics     *metrics
+	slots       chan struct{} // one per partition worked on
+	lanes       *crew         // goroutines of lanes and of the review, which Run waits for
+	unsaved     bool          // the cursor could not be saved last time
 
 	mu       sync.Mutex
 	backlog  *backlog
@@ -143,12 +157,13 @@ type Worker struct {
 func New(cfg Config) *Worker {
 	cfg.setDefaults()
 	w := &Worker{
-		cfg:     cfg,
-		slots:   make(chan struct{}, cfg.InFlight),
-		lanes:   newCrew(),
-		backlog: newBacklog(),
-		queues:  map[laneID]*lane{},
-		waiting: map[store.Partition]*watch{},
+		cfg:         cfg,
+		slots:       make(chan struct{}, cfg.InFlight),
+		lanes:       newCrew(),
+		readerships: newReaderships(cfg),
+		backlog:     newBacklog(),
+		queues:      map[laneID]*lane{},
+		waiting:     map[store.Partition]*watch{},
 	}
 	w.metrics = newMetrics(cfg.Metrics, w.pending)
 	w.out = newOutbox(cfg, w.metrics)
@@ -191,8 +206,13 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 	unread, savedAt := true, time.Now()
 	timer, armed := time.NewTimer(beat), true
 	defer timer.Stop()
+	pace := rate.NewLimiter(rate.Every(w.cfg.Gather), gatherBurst)
 	for ctx.Err() == nil {
 		if unread {
+			if !pace.Allow() {
+				time.Sleep(w.cfg.Gather)
+				pace.Allow()
+			}
 			unread = w.read(ctx)
 		}
 		if !armed && (unread || w.busy(saved)) {

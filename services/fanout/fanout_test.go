@@ -287,3 +287,52 @@ func TestAnIdleWorkerDoesNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
+	inBubble(t, func(w *world) {
+		const gather, posts = 10 * time.Millisecond, 200
+		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = gather })
+		ada, bob := w.signUp("ada"), w.signUp("bob")
+		w.follow(bob, ada)
+		time.Sleep(time.Second)
+		deliveries, had := 0, 0
+		for i := range posts {
+			w.post(ada, social.NewPost{Text: "a grape"})
+			synctest.Wait()
+			if has := len(w.home(bob)); has > had {
+				deliveries, had = deliveries+1, has
+			} else if i == 0 {
+				t.Error("the first post waits")
+			}
+			time.Sleep(gather / 10)
+		}
+		time.Sleep(gather)
+		synctest.Wait()
+		if has := len(w.home(bob)); has != posts || deliveries > posts/4 {
+			t.Errorf("%d of %d posts came in %d deliveries", has, posts, deliveries)
+		}
+	})
+}
+
+func TestTheFollowersOfAnAuthorAreReadAgainOnlyWhenTheyChange(t *testing.T) {
+	inBubble(t, func(w *world) {
+		n := w.start(newLog(w), true, nil)
+		ada, bob, cyd := w.signUp("ada"), w.signUp("bob"), w.signUp("cyd")
+		post := func() string {
+			synctest.Wait()
+			defer synctest.Wait()
+			time.Sleep(time.Millisecond)
+			return w.post(ada, social.NewPost{Text: "a grape"})
+		}
+		w.follow(bob, ada)
+		ids := []string{post(), post()}
+		w.follow(cyd, ada)
+		w.unfollow(bob, ada)
+		ids = append(ids, post(), post())
+		wantIDs(t, "the home of a new follower", w.home(cyd), ids)
+		wantIDs(t, "the home of a former one", w.home(bob), nil)
+		if f := n.Caches()["followers"].Figures(); f.Misses != 2 || f.Hits != 2 {
+			t.Errorf("%d posts found the followers cached and %d did not", f.Hits, f.Misses)
+		}
+	})
+}

@@ -320,7 +320,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		return ctx.Err()
 	}
 	defer func() { <-w.slots }()
-	d := &derivation{rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: ctx, since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{}, followers: map[string][]store.Entry{}, operators: w.hooks.known}
+	d := &derivation{rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: ctx, since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{}, readerships: w.readerships, operators: w.hooks.known}
 	var keys []store.Key
 	named := map[store.Key]struct{}{}
 	for _, it := range items {

@@ -168,7 +168,11 @@ func (o *outbox) write(ctx context.Context, parcels []*parcel) {
 func merge(parcels []*parcel) []store.Mutation {
 	all := parcels[0].mutations
 	if len(parcels) > 1 {
-		all = nil
+		n := 0
+		for _, p := range parcels {
+			n += len(p.mutations)
+		}
+		all = make([]addressed, 0, n)
 		for _, p := range parcels {
 			all = append(all, p.mutations...)
 		}

@@ -180,7 +180,7 @@ func (w *world) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	n := &node{log: l, told: make(chan []store.Seen, 1000)}
 	n.leads.Store(leads)
 	cfg := fanout.Config{
-		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf,
+		Log: l, Rows: w.rows, PartitionOf: servicetest.PartitionOf, Current: w.rows.Current,
 		Leads:    func(store.Partition) bool { return n.leads.Load() },
 		Announce: func(done []store.Seen) { n.told <- done },
 	}
@@ -188,6 +188,7 @@ func (w *world) start(l *log, leads bool, change func(*fanout.Config)) *node {
 		change(&cfg)
 	}
 	n.Worker = fanout.New(cfg)
+	w.rows.OnChange(n.Invalidate)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- n.Run(ctx) }()

@@ -92,15 +92,14 @@ func New(cfg Config) (*Service, error) {
 // node.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
-		owner, _, _ := schema.Split(k)
 		switch k.Family {
 		case schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute:
-			s.barred.Drop(owner)
+			s.barred.Drop(schema.First(k))
 		case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked:
-			s.recount(owner)
+			s.recount(schema.First(k))
 		}
 		if k.Family == schema.FamilyFollowing {
-			s.followed.Drop(owner)
+			s.followed.Drop(schema.First(k))
 		}
 	}
 }

@@ -32,20 +32,19 @@ func weigh(_ string, v *view) uint32 {
 // node, and after the caches of Users and Relations have been invalidated.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
-		owner, _, _ := schema.Split(k)
 		switch k.Family {
 		case schema.FamilyPost:
 			s.cache.Drop(k.Sort)
 		case schema.FamilyLike, schema.FamilyRepost, schema.FamilyReply, schema.FamilyUncounted:
-			s.recount(owner)
+			s.recount(schema.First(k))
 		case schema.FamilyUser:
 			s.known.Drop(k.Sort)
 		case schema.FamilyVote:
-			if r, ok := s.results.Get(owner); !ok || r.voters <= countSmall {
-				s.results.Drop(owner)
+			if r, ok := s.results.Get(schema.First(k)); !ok || r.voters <= countSmall {
+				s.results.Drop(schema.First(k))
 			}
 		case schema.FamilyLiked, schema.FamilyReposted, schema.FamilyBookmarked:
-			s.marksOf.Drop(owner)
+			s.marksOf.Drop(schema.First(k))
 		}
 	}
 	s.clock.note(keys)

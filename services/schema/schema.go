@@ -110,6 +110,12 @@ func Split(k store.Key) (owner, other string, ok bool) {
 	return strings.Cut(k.Sort, separator)
 }
 
+// First returns the first half of the Sort of a two-part key, and all of any other.
+func First(k store.Key) string {
+	first, _, _ := Split(k)
+	return first
+}
+
 // Other returns the second half of the Sort of a two-part key.
 func Other(k store.Key) string {
 	_, other, _ := Split(k)

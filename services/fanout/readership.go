@@ -1,0 +1,81 @@
+package fanout
+
+import (
+	"context"
+
+	"grapevine/crdt/hlc"
+	"grapevine/services/coherent"
+	"grapevine/services/schema"
+	"grapevine/store"
+)
+
+// readership says to whose homes the posts of an author go.
+type readership struct {
+	broad     hlc.Timestamp // when the author became so; 0 if never
+	followers []string      // unless there are many
+	many      bool          // more than one scan returns
+}
+
+// readershipBytes bounds the cache of readerships.
+const readershipBytes = 4 << 20
+
+// readerships caches them by author. The store drops one before the change is in its log, so a
+// lane finds here all that it would find in the rows.
+type readerships struct {
+	rows    store.Rows
+	current func(context.Context, store.Slot) bool
+	cache   *coherent.Cache[readership]
+}
+
+func newReaderships(cfg Config) *readerships {
+	cache, err := coherent.New(readershipBytes, func(_ string, r readership) uint32 { return uint32(192 + 80*len(r.followers)) })
+	if err != nil {
+		panic(err) // the bound is in range
+	}
+	return &readerships{cfg.Rows, cfg.Current, cache}
+}
+
+func (rs *readerships) of(ctx context.Context, author string) (readership, error) {
+	slot := schema.User(author).Slot
+	if !rs.current(ctx, slot) {
+		return rs.read(ctx, author)
+	}
+	if r, ok := rs.cache.Get(author); ok {
+		return r, nil
+	}
+	drops := rs.cache.Drops(author)
+	r, err := rs.read(ctx, author)
+	if err == nil && rs.current(ctx, slot) {
+		rs.cache.Put(author, r, drops)
+	}
+	return r, err
+}
+
+func (rs *readerships) read(ctx context.Context, author string) (readership, error) {
+	marks, err := rs.rows.GetMany(ctx, []store.Key{schema.Broad(author)})
+	if err != nil {
+		return readership{}, err
+	}
+	if first, ok := marks[0].First(); ok {
+		return readership{broad: first.Time, many: true}, nil
+	}
+	page, err := rs.rows.Scan(ctx, schema.Of(schema.FamilyFollower, author, "", false, pageRows))
+	if len(page) == pageRows {
+		return readership{many: true}, err
+	}
+	return readership{followers: schema.Others(page)}, err
+}
+
+// Invalidate is a store.Invalidator.
+func (w *Worker) Invalidate(keys []store.Key) {
+	for _, k := range keys {
+		if k.Family == schema.FamilyFollower || k.Family == schema.FamilyBroad {
+			w.readerships.cache.Drop(schema.First(k))
+		}
+	}
+}
+
+// Caches returns the worker's caches by their names in the metrics.
+func (w *Worker) Caches() map[string]coherent.Measured {
+	return map[string]coherent.Measured{"followers": w.readerships.cache}
+}
