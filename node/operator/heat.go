@@ -67,7 +67,8 @@ func (h *Heat) Note(p store.Partition, rows []store.Entry) {
 		for under := owner + "/"; n < len(rows) && rows[n].Key.Family == k.Family && strings.HasPrefix(rows[n].Key.Sort, under); {
 			n++
 		}
-		if rows = rows[n:]; !schema.KindOf(k.Family).IsPrivate() {
+		once := k.Family == schema.FamilyPost && rows[0].Row.Exists() // a new post would only push out what may be hot
+		if rows = rows[n:]; !once && !schema.KindOf(k.Family).IsPrivate() {
 			h.present.count(heatKey{k.Family, owner, p}, n)
 		}
 	}

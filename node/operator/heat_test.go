@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/schema"
 	"grapevine/store"
 )
@@ -47,4 +48,14 @@ func TestHeatCools(t *testing.T) {
 			t.Errorf("after three: %+v", told)
 		}
 	})
+}
+
+func TestAPostIsHotOnlyByItsChanges(t *testing.T) {
+	t.Parallel()
+	h, post := NewHeat(), store.Key{Family: schema.FamilyPost, Sort: "post"}
+	h.Note(7, []store.Entry{{Key: post, Row: crdt.Row{Births: make([]crdt.Birth, 1)}}})
+	h.Note(7, []store.Entry{{Key: post, Row: crdt.Row{Fields: make([]crdt.Field, 1)}}})
+	if told := h.told(); len(told.Keys) != 1 || told.Keys[0].Writes != 1 || told.Partitions[0].Writes != 2 {
+		t.Errorf("%+v", told)
+	}
 }
