@@ -103,7 +103,12 @@ const (
 // errQuiet makes the command fail without a message, because its output already says why.
 var errQuiet = errors.New("said already")
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	if len(os.Args) > 1 && os.Args[1] == "node" {
+		slackenTimers()
+	}
+	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
+}
 
 // run executes the command and returns its exit code.
 func run(args []string, out, errs io.Writer) (code int) {
