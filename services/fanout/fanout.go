@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"golang.org/x/time/rate"
 
 	"grapevine/store"
 )
@@ -130,8 +129,9 @@ const (
 	saveEvery = time.Second            // between durable cursors, while they move
 )
 
-// gatherBurst is how many reads of the log may be sooner than Config.Gather.
-const gatherBurst = 16
+// busyFrom is the number of changes with consequences, in this beat and the last, from which a
+// worker is busy.
+const busyFrom = 50
 
 // Worker is the fan-out of one node.
 type Worker struct {
@@ -143,6 +143,7 @@ type Worker struct {
 	slots       chan struct{} // one per partition worked on
 	lanes       *crew         // goroutines of lanes and of the review, which Run waits for
 	unsaved     bool          // the cursor could not be saved last time
+	accepted    [2]int        // changes with consequences, in this beat and the last
 
 	mu       sync.Mutex
 	backlog  *backlog
@@ -206,12 +207,10 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 	unread, savedAt := true, time.Now()
 	timer, armed := time.NewTimer(beat), true
 	defer timer.Stop()
-	pace := rate.NewLimiter(rate.Every(w.cfg.Gather), gatherBurst)
 	for ctx.Err() == nil {
 		if unread {
-			if !pace.Allow() {
+			if w.accepted[0]+w.accepted[1] >= busyFrom {
 				time.Sleep(w.cfg.Gather)
-				pace.Allow()
 			}
 			unread = w.read(ctx)
 		}
@@ -224,7 +223,7 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 		case <-appended:
 			unread = true
 		case now := <-timer.C:
-			armed = false
+			armed, w.accepted = false, [2]int{0, w.accepted[0]}
 			w.announce()
 			w.takeOver(ctx, now)
 			w.bury(ctx, now)

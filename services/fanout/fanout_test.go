@@ -290,7 +290,7 @@ func TestAnIdleWorkerDoesNothing(t *testing.T) {
 
 func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 	inBubble(t, func(w *world) {
-		const gather, posts = 10 * time.Millisecond, 200
+		const gather, slow, posts = 10 * time.Millisecond, 100, 600
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = gather })
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		w.follow(bob, ada)
@@ -301,14 +301,16 @@ func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 			synctest.Wait()
 			if has := len(w.home(bob)); has > had {
 				deliveries, had = deliveries+1, has
-			} else if i == 0 {
-				t.Error("the first post waits")
+			} else if i < slow {
+				t.Fatalf("post %d waits", i)
 			}
-			time.Sleep(gather / 10)
+			if i < slow { // the others take a millisecond each
+				time.Sleep(gather / 2)
+			}
 		}
 		time.Sleep(gather)
 		synctest.Wait()
-		if has := len(w.home(bob)); has != posts || deliveries > posts/4 {
+		if has := len(w.home(bob)); has != posts || deliveries-slow > (posts-slow)/4 {
 			t.Errorf("%d of %d posts came in %d deliveries", has, posts, deliveries)
 		}
 	})
@@ -321,7 +323,6 @@ func TestTheFollowersOfAnAuthorAreReadAgainOnlyWhenTheyChange(t *testing.T) {
 		post := func() string {
 			synctest.Wait()
 			defer synctest.Wait()
-			time.Sleep(time.Millisecond)
 			return w.post(ada, social.NewPost{Text: "a grape"})
 		}
 		w.follow(bob, ada)

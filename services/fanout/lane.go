@@ -81,8 +81,10 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 	for _, c := range changes {
 		w.hooks.note(c)
 		it := w.backlog.add(c, now)
-		switch {
-		case it == nil:
+		if it == nil {
+			continue
+		}
+		switch w.accepted[0]++; {
 		case w.cfg.Hinted(c.Partition):
 			w.backlog.finish(it)
 		case it.everywhere || w.cfg.Leads(c.Partition):
