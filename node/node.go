@@ -287,7 +287,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 		Steady:      n.store.Steady,
 		Current:     n.store.Current,
 		PushLimit:   n.deps.PushLimit,
-		Gather:      10 * time.Millisecond,
+		Gather:      true,
 		Logger:      n.log, Metrics: metrics,
 	})
 	n.addCache(n.fanout.Invalidate)

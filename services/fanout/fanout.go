@@ -62,9 +62,9 @@ type Config struct {
 	// consequences are written; they pass it to Done. It must not block. Nil tells
 	// nobody.
 	Announce func(done []store.Seen)
-	// Gather is how often a busy worker reads the log, so that it wakes less often and consequences
-	// share writes. 0 means at every change.
-	Gather time.Duration
+	// Gather lets a busy worker pause between reads of the log, so that it wakes less often and
+	// consequences share writes.
+	Gather bool
 	// TakeOver is how long another node may leave work undone. 0 means 5 s.
 	TakeOver time.Duration
 	// MaxPending bounds the changes held in memory, and the pairs that wait for their
@@ -129,10 +129,6 @@ const (
 	saveEvery = time.Second            // between durable cursors, while they move
 )
 
-// busyFrom is the number of changes with consequences, in this beat and the last, from which a
-// worker is busy.
-const busyFrom = 50
-
 // Worker is the fan-out of one node.
 type Worker struct {
 	cfg         Config
@@ -143,7 +139,7 @@ type Worker struct {
 	slots       chan struct{} // one per partition worked on
 	lanes       *crew         // goroutines of lanes and of the review, which Run waits for
 	unsaved     bool          // the cursor could not be saved last time
-	accepted    [2]int        // changes with consequences, in this beat and the last
+	pace        pace
 
 	mu       sync.Mutex
 	backlog  *backlog
@@ -207,12 +203,17 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 	unread, savedAt := true, time.Now()
 	timer, armed := time.NewTimer(beat), true
 	defer timer.Stop()
+	var paused <-chan time.Time
 	for ctx.Err() == nil {
-		if unread {
-			if w.accepted[0]+w.accepted[1] >= busyFrom {
-				time.Sleep(w.cfg.Gather)
-			}
+		if unread && paused == nil {
 			unread = w.read(ctx)
+			if d := w.pace.pause(time.Now()); d > 0 && w.cfg.Gather {
+				paused = time.After(d)
+			}
+		}
+		wake := appended
+		if paused != nil {
+			wake = nil
 		}
 		if !armed && (unread || w.busy(saved)) {
 			timer.Reset(beat)
@@ -220,10 +221,12 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 		}
 		select {
 		case <-ctx.Done():
-		case <-appended:
+		case <-paused:
+			paused = nil
+		case <-wake:
 			unread = true
 		case now := <-timer.C:
-			armed, w.accepted = false, [2]int{0, w.accepted[0]}
+			armed = false
 			w.announce()
 			w.takeOver(ctx, now)
 			w.bury(ctx, now)

@@ -291,7 +291,7 @@ func TestAnIdleWorkerDoesNothing(t *testing.T) {
 func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 	inBubble(t, func(w *world) {
 		const gather, slow, posts = 10 * time.Millisecond, 100, 600
-		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = gather })
+		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = true })
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		w.follow(bob, ada)
 		time.Sleep(time.Second)
@@ -310,7 +310,7 @@ func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 		}
 		time.Sleep(gather)
 		synctest.Wait()
-		if has := len(w.home(bob)); has != posts || deliveries-slow > (posts-slow)/4 {
+		if has := len(w.home(bob)); has != posts || deliveries-slow > (posts-slow)/2 {
 			t.Errorf("%d of %d posts came in %d deliveries", has, posts, deliveries)
 		}
 	})

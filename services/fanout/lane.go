@@ -81,10 +81,9 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 	for _, c := range changes {
 		w.hooks.note(c)
 		it := w.backlog.add(c, now)
-		if it == nil {
-			continue
-		}
-		switch w.accepted[0]++; {
+		w.pace.note(c, it != nil)
+		switch {
+		case it == nil:
 		case w.cfg.Hinted(c.Partition):
 			w.backlog.finish(it)
 		case it.everywhere || w.cfg.Leads(c.Partition):

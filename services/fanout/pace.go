@@ -1,0 +1,41 @@
+package fanout
+
+import (
+	"time"
+
+	"grapevine/store"
+)
+
+const (
+	// busyFrom is the rate of changes with consequences, a second, from which a worker pauses.
+	busyFrom = 300
+	// The pause is rowPause for each row that the node writes in a second, within bounds.
+	rowPause, leastPause, mostPause = 1500 * time.Nanosecond, 10 * time.Millisecond, 150 * time.Millisecond
+)
+
+// pace tells from the log how busy a node is. Only the worker's loop uses it.
+type pace struct {
+	since         time.Time
+	sources, rows int // read since then
+	last          time.Duration
+}
+
+func (p *pace) note(c store.Change, hasConsequences bool) {
+	if p.rows += len(c.Keys); hasConsequences {
+		p.sources++
+	}
+}
+
+// pause returns how long to let changes gather.
+func (p *pace) pause(now time.Time) time.Duration {
+	passed := now.Sub(p.since).Seconds()
+	if passed < beat.Seconds() {
+		return p.last
+	}
+	var pause time.Duration
+	if float64(p.sources) >= busyFrom*passed {
+		pause = min(max(rowPause*time.Duration(float64(p.rows)/passed), leastPause), mostPause)
+	}
+	*p = pace{since: now, last: pause}
+	return pause
+}
