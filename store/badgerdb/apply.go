@@ -81,16 +81,19 @@ func (db *DB) turn(size int) (err error) {
 		db.badger.SetDiscardTs(db.views.oldest())
 		db.rest.allow()
 	})
-	db.journal, err = openJournal(db.dir, db.nextBuffer(full.buffer, size), full.used)
+	db.journal, err = openJournal(db.dir, db.nextBuffer(full, size), full.used)
 	return errors.Join(err, full.file.Close())
 }
 
+// loadedWithin is the time in which the buffers of an engine under load fill.
+const loadedWithin = 15 * time.Second
+
 // nextBuffer returns the buffer that follows a full one. Under load two take turns, since fresh
 // memory costs a fault for each page.
-func (db *DB) nextBuffer(full *buffer, size int) *buffer {
+func (db *DB) nextBuffer(full *journal, size int) *buffer {
 	spare := db.spare
-	if db.spare = nil; len(full.data) == size {
-		db.spare = full
+	if db.spare = nil; len(full.data) == size && time.Since(full.begun) < loadedWithin {
+		db.spare = full.buffer
 	}
 	if spare == nil || len(spare.data) != size || db.views.oldest() < spare.version {
 		return newBuffer(full.version+1, make([]byte, size))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -38,8 +39,9 @@ func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
 
 func TestTheMemoryOfABufferIsUsedAgainWhenNoViewHasIt(t *testing.T) {
 	t.Parallel()
-	db := opened(t, t.TempDir())
+	db, filling := opened(t, t.TempDir()), -time.Hour
 	next := func(key string) *byte {
+		db.journal.begun = time.Now().Add(-filling)
 		turnSlowly(t, db)()
 		puts(t, db, key)
 		return &db.journal.data[0]
@@ -62,6 +64,12 @@ func TestTheMemoryOfABufferIsUsedAgainWhenNoViewHasIt(t *testing.T) {
 	if got := keysOf(t, opened(t, copyOf(t, db.dir))); got != "abcdef" {
 		t.Errorf("after a crash there is %q", got)
 	}
+	filling = loadedWithin
+	if next("g"); db.spare != nil {
+		t.Error("an engine that fills its buffers slowly keeps a second")
+	}
+	filling = 0
+	next("h")
 	if db.Shed(); db.spare != nil {
 		t.Error("a calm engine keeps a second buffer")
 	}

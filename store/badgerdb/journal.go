@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/dgraph-io/badger/v4/y"
 	"golang.org/x/sys/unix"
@@ -40,9 +41,10 @@ func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", versio
 // journal writes to a buffer and its file.
 type journal struct {
 	*buffer
-	file *os.File
-	used int // bytes of the buffer's data
-	room int // length of the file
+	begun time.Time
+	file  *os.File
+	used  int // bytes of the buffer's data
+	room  int // length of the file
 }
 
 // openJournal begins the journal of an empty buffer. Badger must have the version that had the file before.
@@ -58,7 +60,7 @@ func openJournal(dir string, b *buffer, previous int) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	j := &journal{buffer: b, file: f, room: int(info.Size())}
+	j := &journal{buffer: b, begun: time.Now(), file: f, room: int(info.Size())}
 	rand.Read(j.data[saltAt:recordHeader])
 	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], b.version), uint32(previous)))
 	if _, err := f.WriteAt(j.data[:j.used], 0); err != nil {
