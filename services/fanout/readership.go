@@ -13,7 +13,7 @@ import (
 type readership struct {
 	broad     hlc.Timestamp // when the author became so; 0 if never
 	followers []string      // unless there are many
-	many      bool          // more than one scan returns
+	many      bool          // they must be scanned: the author is broad, or they fill a page
 }
 
 // readershipBytes bounds the cache of readerships.

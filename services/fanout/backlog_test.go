@@ -1,0 +1,29 @@
+package fanout
+
+import (
+	"testing"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/services/schema"
+	"grapevine/store"
+)
+
+func TestAChangeThatTakesLongHoldsBackTheCursorButNoMemory(t *testing.T) {
+	t.Parallel()
+	const changes = 10 * readChunk
+	b := newBacklog()
+	add := func(seq uint64) *item {
+		return b.add(store.Change{Seq: seq, Dot: causal.Dot{Replica: 1, Seq: seq}, Keys: []store.Key{{Family: schema.FamilyAuthorPost}}}, time.Now())
+	}
+	long := add(1)
+	for seq := uint64(2); seq <= changes; seq++ {
+		b.finish(add(seq))
+	}
+	if b.cursor() != 0 || b.len() != 1 || len(b.items) > 2*readChunk {
+		t.Errorf("the cursor is at %d, with %d changes undone and %d kept", b.cursor(), b.len(), len(b.items))
+	}
+	if b.finish(long); b.cursor() != changes || b.len() != 0 {
+		t.Errorf("at last the cursor is at %d, with %d changes undone", b.cursor(), b.len())
+	}
+}
