@@ -196,10 +196,10 @@ func (r *rig) start(ctx context.Context, index int) error {
 // addresses, and the schedule would wait for the node.
 func (r *rig) reachable(ctx context.Context, index int) error {
 	r.mu.Lock()
-	blank := r.blank[index]
+	cutOff := r.blank[index] && r.network != ""
 	delete(r.blank, index)
 	r.mu.Unlock()
-	if !blank {
+	if !cutOff {
 		return nil
 	}
 	r.net("")
