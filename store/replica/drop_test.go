@@ -9,11 +9,8 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/p2p"
-	"grapevine/p2p/simnet"
 	"grapevine/store"
 	"grapevine/store/memdb"
-	"grapevine/store/ring"
 )
 
 // slowReader is an engine whose readers can be delayed.
@@ -32,22 +29,10 @@ func (e *slowReader) View(fn func(store.Snapshot) error) error {
 // alone runs a test on a store that owns nothing and keeps what it receives for others.
 func alone(t *testing.T, test func(*Store, *slowReader)) {
 	synctest.Test(t, func(t *testing.T) {
-		net := simnet.New(simnet.Options{})
-		defer net.Close()
-		node := net.Join("node-a", p2p.Addrs{})
 		engine := &slowReader{Engine: memdb.New()}
-		s, err := Open(Config{
-			Self: "node-a", Engine: engine, Found: &ring.Cluster{ID: "test"}, Weight: 0,
-			Transport: node.Transport(), Broadcaster: node.Broadcaster(), Members: node.Members(), Router: anyOrder{},
-			Indexed: func(store.Family) bool { return true }, Invalidate: func([]store.Key) {},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		s, stop := founder(t, engine, func(c *Config) { c.Weight, c.Indexed = 0, func(store.Family) bool { return true } })
+		defer stop()
 		test(s, engine)
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
 	})
 }
 

@@ -69,15 +69,19 @@ func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 }
 
 // founder opens a store that is the only member of its ring.
-func founder(t *testing.T, engine store.Engine) (s *Store, stop func()) {
+func founder(t *testing.T, engine store.Engine, changes ...func(*Config)) (s *Store, stop func()) {
 	t.Helper()
 	net := simnet.New(simnet.Options{})
 	node := net.Join("node-a", p2p.Addrs{})
-	s, err := Open(Config{
+	cfg := Config{
 		Self: "node-a", Engine: engine, Found: &ring.Cluster{ID: "test"}, Weight: 100,
 		Transport: node.Transport(), Broadcaster: node.Broadcaster(), Members: node.Members(), Router: anyOrder{},
 		Indexed: func(store.Family) bool { return false }, Invalidate: func([]store.Key) {},
-	})
+	}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
