@@ -415,7 +415,7 @@ func scheduling(t *testing.T, s *stage) {
 	p.click(".composer details a")
 	p.shows(".item p", "see you next week")
 	p.click(".item button") // do it now
-	p.shows(".foot", "There are none")
+	p.refreshed(`document.querySelector('.foot').textContent.includes('There are none')`)
 	p.goTo("#/home")
 	p.shows(".post .text", "see you next week")
 }
@@ -612,6 +612,11 @@ func jobs(t *testing.T, s *stage) {
 	p.shows(".foot", "There are none")
 	p.click(".tabs a[href$='/waiting']")
 	p.shows(".item code", id)
+	p.run(`document.querySelector('.item').id = 'before'`)
+	p.click(".item button") // do it now: it waits until a worker comes
+	p.visible(".item:not(#before)")
+	a.call("POST", "/v1/queues/thumbnails/lease", map[string]int{"wait": 5})
+	p.refreshed(`document.querySelector('.foot').textContent.includes('There are none')`)
 }
 
 func keys(t *testing.T, s *stage) {

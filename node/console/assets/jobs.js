@@ -41,8 +41,26 @@ function row(job, state, gone) {
 }
 
 export function queue(name, state) {
+  const path = `/v1/queues/${part(name)}/jobs?state=${state}`;
   const list = el('ul', { class: 'plain feed' });
-  const { foot, more } = endless(`/v1/queues/${part(name)}/jobs?state=${state}`, list, 'There are none.', (items) => list.append(...items.map((job) => row(job, state, () => { if (!list.childElementCount) more(''); }))));
-  return el('div', {}, el('h1', {}, name),
-    el('nav', { class: 'tabs', 'aria-label': 'Jobs' }, el('a', { href: '#/jobs' }, 'All queues'), states.map(([to, label]) => el('a', { href: into(name, to), 'aria-current': to === state ? 'page' : undefined }, label))), list, foot);
+  const fill = () => !list.childElementCount && more('');
+  const { foot, more } = endless(path, list, 'There are none.', (items) => list.append(...items.map((job) => row(job, state, gone))));
+
+  // A job that was made due comes back with the list, until a worker has taken it.
+  function gone() {
+    fill();
+    setTimeout(() => refresh().catch(() => {}), 1000); // the page refreshes again by itself
+  }
+
+  // refresh takes out the jobs that have moved on, if one page has all that are left.
+  async function refresh() {
+    const rows = [...list.children];
+    const { items, next } = await get(path);
+    const left = next ? [] : rows.filter((r) => r.parentNode && !items.some((job) => job.id === r.dataset.id));
+    left.forEach((r) => r.remove());
+    if (left.length) await fill();
+  }
+
+  const tabs = el('nav', { class: 'tabs', 'aria-label': 'Jobs' }, el('a', { href: '#/jobs' }, 'All queues'), states.map(([to, label]) => el('a', { href: into(name, to), 'aria-current': to === state ? 'page' : undefined }, label)));
+  return { channels: [], node: el('div', {}, el('h1', {}, name), tabs, list, foot), refresh };
 }
