@@ -13,17 +13,19 @@ require (
 	github.com/coder/websocket v1.8.15 // streams over WebSocket
 	github.com/danielgtaylor/huma/v2 v2.37.2 // validation and the OpenAPI document, from one declaration
 	github.com/dgraph-io/badger/v4 v4.9.6 // the disk engine
+	github.com/dgraph-io/ristretto/v2 v2.2.0 // the mapped files from which Badger opens tables
 	github.com/fxamacker/cbor/v2 v2.10.0 // deterministic encoding of records and rare messages
 	github.com/gabriel-vasile/mimetype v1.4.13 // what an uploaded file is, by its content
 	github.com/gen2brain/avif v0.4.4 // reads AVIF, without C
 	github.com/gen2brain/heic v0.4.5 // reads HEIC, without C; it embeds libheif and libde265, which are under the LGPL
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with times of one length, and lists that are never null
 	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP server that versitygw is written for
+	github.com/google/flatbuffers v25.2.10+incompatible // the index of a table of Badger
 	github.com/hashicorp/go-msgpack/v2 v2.1.5 // memberlist's own encoding, to refuse what would harm it
 	github.com/hashicorp/memberlist v0.7.0 // who is alive (SWIM)
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL: replicas in it, and what the benchmark compares with
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
-	github.com/klauspost/compress v1.20.1 // zstd: backups, replies
+	github.com/klauspost/compress v1.20.1 // zstd: backups, replies; Snappy: tables
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossip of batches to owner sets
 	github.com/maypok86/otter/v2 v2.4.0 // bounded caches
@@ -92,14 +94,12 @@ require (
 	github.com/clipperhouse/uax29/v2 v2.7.0 // indirect
 	github.com/davidlazar/go-crypto v0.0.0-20200604182044-b73af7476f6c // indirect
 	github.com/decred/dcrd/dcrec/secp256k1/v4 v4.4.1 // indirect
-	github.com/dgraph-io/ristretto/v2 v2.2.0 // indirect
 	github.com/dustin/go-humanize v1.1.0 // indirect
 	github.com/filecoin-project/go-clock v0.1.0 // indirect
 	github.com/go-logr/logr v1.4.3 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/golang/snappy v1.0.0 // indirect
 	github.com/google/btree v1.1.3 // indirect
-	github.com/google/flatbuffers v25.2.10+incompatible // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect
 	github.com/hashicorp/go-immutable-radix v1.3.1 // indirect

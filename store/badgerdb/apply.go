@@ -10,7 +10,6 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/table"
-	"github.com/dgraph-io/badger/v4/y"
 
 	"grapevine/store"
 )
@@ -106,22 +105,8 @@ func (db *DB) nextBuffer(full *journal, size int) *buffer {
 // move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is
 // sorted and has a journal already, so Badger's memory table and its log would only repeat that.
 func move(to *badger.DB, l layer) error {
-	const deleted = 1 // Badger's flag
-	b := table.NewTableBuilder(buildTableOptions(to))
-	defer b.Close()
-	key, version := []byte{dataPrefix}, y.KeyWithTs(nil, l.version)
-	c := cursor{layer: l, step: 1}
-	for c.seek(nil); c.valid(); c.next() {
-		value := y.ValueStruct{Value: l.value(c.now())}
-		if c.now().deletes {
-			value.Meta = deleted
-		}
-		key = append(append(key[:1], l.key(c.now())...), version...)
-		b.Add(key, value, 0)
-	}
-	b.Add(append([]byte(wholeKey), version...), y.ValueStruct{}, 0)
 	dir := to.Opts().Dir
-	t, err := table.CreateTable(table.NewFilename(reserveFileID(levelsOf(to)), dir), b)
+	t, err := createTable(table.NewFilename(reserveFileID(levelsOf(to)), dir), buildTableOptions(to), l)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 // bufferBytes is the size of a buffer, and of its journal. The first buffer, and the one after
 // Shed, have calmBytes.
-const bufferBytes, calmBytes = 16 << 20, 2 << 20
+const bufferBytes, calmBytes = 32 << 20, 2 << 20
 
 // buffer holds the operations that will become one version of Badger, in the order of their
 // keys. It only grows, so a state of it is a number of entries. There is one writer.
@@ -228,6 +228,15 @@ func (c *cursor) next() {
 	if c.at++; c.at == len(c.read) {
 		c.fill(c.key(c.read[c.at-1]), false)
 	}
+}
+
+// touch reads the ends of the entries at hand, which lie all over the buffer. The processor then
+// waits for all of them at once.
+func (c *cursor) touch() (sum byte) {
+	for _, e := range c.read[:c.end] {
+		sum += c.data[e.key-1] + c.data[e.end-1]
+	}
+	return sum
 }
 
 // fill reads the entries that follow a key. In reverse, nil stands after all keys.

@@ -99,10 +99,10 @@ func (j *journal) write(group []*store.Batch) (layer, error) {
 		clear(j.data[j.used:end])
 		j.room = end
 	}
-	if _, err := j.file.WriteAt(j.data[at:end], int64(at)); err != nil {
-		return layer{}, err
-	}
-	return j.add(at+recordHeader, j.used), nil
+	// After the sync the record would have left the processor's cache. No view sees it yet.
+	written := j.add(at+recordHeader, j.used)
+	_, err := j.file.WriteAt(j.data[at:end], int64(at))
+	return written, err
 }
 
 // seal fills in the header of the next record.

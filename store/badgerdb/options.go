@@ -55,7 +55,7 @@ func badgerOptions(cfg Config) badger.Options {
 	o.IndexCacheSize = 8 << 20
 	o.NumCompactors = 2
 	o.NumLevelZeroTables = 8 // these three rewrite a row less often than the defaults
-	o.BaseLevelSize = 48 << 20
+	o.BaseLevelSize = 160 << 20
 	o.LevelSizeMultiplier = 6
 	o.Compression = options.Snappy
 	o.ChecksumVerificationMode = options.OnBlockRead

@@ -12,7 +12,7 @@ import (
 )
 
 // minOpenBytes is the most that recovery may write: journals and logs, as new tables.
-const minOpenBytes = 64 << 20
+const minOpenBytes = 3 * bufferBytes
 
 // watermark makes the engine read-only before the file system is full. Badger writes
 // through memory maps of sparse files: on a full disk that raises SIGBUS, which ends the
