@@ -47,7 +47,7 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 				{Key: k, Row: crdt.Row{Fields: []crdt.Field{{ID: 1, Birth: receipt.Dot, Dot: dot, Time: 1, Value: []byte("e")}}}},
 			}})
 		}
-		if _, err := s.handlePush(t.Context(), "node-b", edits.encode()); err != nil {
+		if _, err := s.handlePush(t.Context(), "node-b", edits.append(nil, plainBatch)); err != nil {
 			t.Fatal(err)
 		}
 		for i := range 60 {

@@ -114,7 +114,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 	var err error
 	n.store, err = replica.Open(replica.Config{
 		Self: id, Engine: n.db, Found: found, Weight: 100, Edge: c.edges[id],
-		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
+		Transport: c.transport(net.Transport()), Broadcaster: checkedGossip{Broadcaster: net.Broadcaster(), cluster: c}, Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed,
 		Stamp:   func(k store.Key) uint64 { return uint64(len(k.Sort)) + uint64(k.Slot%4) },
@@ -169,6 +169,9 @@ func (t tellingTransport) Call(ctx context.Context, to p2p.NodeID, protocol stri
 	if told := t.cluster.calling.Load(); told != nil {
 		(*told)(t.Self(), to, protocol)
 	}
+	if protocol == "replica/push" || protocol == "replica/hold" {
+		t.cluster.everyBuildReads(protocol, request)
+	}
 	return t.Transport.Call(ctx, to, protocol, request)
 }
 
@@ -177,6 +180,30 @@ func (t tellingTransport) Send(ctx context.Context, to p2p.NodeID, protocol stri
 		(*told)(t.Self(), to)
 	}
 	return t.Transport.Send(ctx, to, protocol, message)
+}
+
+// everyBuildReads fails the test unless a batch has the version of the first release.
+func (c *cluster) everyBuildReads(way string, batch []byte) {
+	if batch[0] != 1 {
+		c.t.Errorf("a batch of version %d goes by %s", batch[0], way)
+	}
+}
+
+// checkedGossip is a Broadcaster, or one of its topics.
+type checkedGossip struct {
+	p2p.Broadcaster
+	p2p.Topic
+	cluster *cluster
+}
+
+func (g checkedGossip) Join(name string, receive func(p2p.NodeID, []byte)) (_ p2p.Topic, err error) {
+	g.Topic, err = g.Broadcaster.Join(name, receive)
+	return g, err
+}
+
+func (g checkedGossip) Publish(ctx context.Context, batch []byte) error {
+	g.cluster.everyBuildReads("gossip", batch)
+	return g.Topic.Publish(ctx, batch)
 }
 
 type earlierTransport struct{ p2p.Transport }

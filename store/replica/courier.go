@@ -111,7 +111,7 @@ func (s *Store) carry(to p2p.NodeID, l letter) {
 	case l.of == nil:
 		s.sent(to, protoAck, l.message[1:])
 	default:
-		s.gossip(l.of, l.message)
+		s.gossip(l.of, s.plain(l.message))
 	}
 }
 
@@ -142,7 +142,11 @@ func (s *Store) direct(set *ownerSet) bool {
 
 // spread seals a delivery and sends it. Only gossip may have to wait.
 func (s *Store) spread(d *delivery, direct bool) {
-	s.outbox.seal(d, time.Now())
+	version := byte(plainBatch)
+	if direct {
+		version = packedBatch
+	}
+	s.outbox.seal(d, version, time.Now())
 	s.metrics.published.Add(float64(len(d.message)))
 	if !direct {
 		s.gossip(d.topic, d.message)

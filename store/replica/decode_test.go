@@ -2,7 +2,10 @@ package replica
 
 import (
 	"bytes"
+	"errors"
 	"reflect"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/fxamacker/cbor/v2"
@@ -25,17 +28,55 @@ func someDelta() delta {
 
 func FuzzDecodeBatch(f *testing.F) {
 	b := batch{coordinator: "node-a", number: 7, ring: 8, deltas: []delta{someDelta(), someDelta()}}
-	f.Add(b.encode())
+	f.Add(b.append(nil, plainBatch))
+	f.Add(b.append(nil, packedBatch))
 	f.Fuzz(func(t *testing.T, message []byte) {
 		b, err := decodeBatch(message, eighth)
 		if err != nil {
 			return
 		}
-		again, err := decodeBatch(b.encode(), eighth)
-		if err != nil || !reflect.DeepEqual(again, b) {
-			t.Errorf("%+v came back as %+v, %v", b, again, err)
+		for _, version := range []byte{plainBatch, packedBatch} {
+			again, err := decodeBatch(b.append(nil, version), eighth)
+			if err != nil || !reflect.DeepEqual(again.deltas, b.deltas) || again.coordinator != b.coordinator || again.number != b.number || again.ring != b.ring {
+				t.Errorf("%+v came back from version %d as %+v, %v", b, version, again, err)
+			}
 		}
 	})
+}
+
+// entries returns a batch with n new rows whose keys begin alike.
+func entries(n int, start string, value []byte) *batch {
+	d := delta{dot: causal.Dot{Replica: 2, Seq: 5}, time: 9}
+	for i := range n {
+		d.rows = append(d.rows, store.Entry{Key: store.Key{Sort: start + strconv.Itoa(i)}, Row: crdt.Row{}.Put(d.dot, d.time, value)})
+	}
+	return &batch{coordinator: "node-a", deltas: []delta{d, someDelta(), d}}
+}
+
+func TestAPackedBatchSaysTheSameInFewerBytes(t *testing.T) {
+	t.Parallel()
+	b := entries(100, strings.Repeat("h", 35), nil)
+	plain, letter := b.append(nil, plainBatch), b.append(nil, packedBatch)
+	if 4*len(letter) > len(plain) {
+		t.Errorf("%d bytes of %d", len(letter), len(plain))
+	}
+	got, err := decodeBatch(letter, eighth)
+	if err != nil || !bytes.Equal(got.append(nil, plainBatch), plain) {
+		t.Fatalf("it came back as %+v, %v", got, err)
+	}
+	if got.bytes < int64(len(plain))*9/10 {
+		t.Errorf("it counts as %d bytes, but stands for %d", got.bytes, len(plain))
+	}
+}
+
+func TestAPackedBatchStandsForNoMoreThanAMessageHolds(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("x", 1000)
+	for what, b := range map[string]*batch{"keys": entries(600, long, nil), "rows": entries(600, "", []byte(long))} {
+		if _, err := decodeBatch(b.append(nil, packedBatch), eighth); !errors.Is(err, errMalformed) {
+			t.Errorf("repeated %s: %v", what, err)
+		}
+	}
 }
 
 func FuzzConsumeTouched(f *testing.F) {

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 
 	"grapevine/crdt"
@@ -20,16 +21,28 @@ type delta struct {
 	rows      []store.Entry // changes, in the sense of crdt.Row
 }
 
-func (d *delta) append(b []byte) []byte {
+// append encodes a delta. If its keys are packed, a byte before each row says whether that is left
+// out because it is like the one before, as new rows without a value are.
+func (d *delta) append(b []byte, keys *keyList) []byte {
 	b = causal.AppendDot(b, d.dot)
 	b = binary.BigEndian.AppendUint64(b, uint64(d.time))
 	b = binary.AppendUvarint(b, uint64(len(d.rows)))
+	var before []byte
 	for _, e := range d.rows {
-		b = appendKey(b, e.Key)
-		b = e.Row.Append(b)
+		if b = keys.append(b, e.Key); keys.packs {
+			b = append(b, rowFollows)
+		}
+		at := len(b)
+		if b = e.Row.Append(b); keys.packs && bytes.Equal(b[at:], before) {
+			b = append(b[:at-1], rowRepeats)
+		} else {
+			before = b[at:]
+		}
 	}
 	return b
 }
+
+const rowFollows, rowRepeats = 0, 1
 
 // touched is what the log of dots keeps of a write for each row: its key and the births
 // that the write ended in it.
@@ -98,11 +111,16 @@ func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) err
 	return nil
 }
 
-// consumeDelta decodes a delta. It refuses what no coordinator sends: rows of several
-// partitions, or births and fields under the dot of another write.
-func consumeDelta(b []byte, sorts *texts, partitionOf func(store.Slot) store.Partition) (delta, []byte, error) {
-	var d delta
-	var err error
+// deltas decodes those of a batch.
+type deltas struct {
+	partitionOf func(store.Slot) store.Partition
+	keys        keyList
+	bytes       int // of the keys and rows so far, not packed
+}
+
+// consume decodes a delta. It refuses what no coordinator sends: rows of several partitions,
+// births and fields under the dot of another write, or more than a message holds unpacked.
+func (ds *deltas) consume(b []byte) (d delta, rest []byte, err error) {
 	if d.dot, b, err = causal.ConsumeDot(b); err != nil || d.dot.Replica == 0 || d.dot.Seq == 0 || len(b) < 8 {
 		return d, nil, errMalformed
 	}
@@ -111,26 +129,30 @@ func consumeDelta(b []byte, sorts *texts, partitionOf func(store.Slot) store.Par
 	if err != nil || count == 0 {
 		return d, nil, errMalformed
 	}
-	d.rows = make([]store.Entry, 0, min(count, len(b)/32))
+	d.rows = make([]store.Entry, 0, min(count, len(b)/16))
 	var e store.Entry
-	var encoded []byte // of e.Row; new rows without a value are all the same
-	for i := range count {
-		if e.Key, b, err = sorts.consumeKey(b); err != nil {
+	var encoded []byte // of e.Row
+	for range count {
+		if e.Key, b, err = ds.keys.consume(b); err != nil {
 			return d, nil, err
 		}
-		if i == 0 || !bytes.HasPrefix(b, encoded) {
-			var rest []byte
-			if e.Row, rest, err = crdt.ConsumeRow(b); err != nil {
-				return d, nil, err
-			}
-			if !d.made(e.Row) {
+		repeats := false
+		if ds.keys.packs {
+			if len(b) == 0 || b[0] > rowRepeats {
 				return d, nil, errMalformed
 			}
-			encoded = b[:len(b)-len(rest)]
+			repeats, b = b[0] == rowRepeats, b[1:]
+		} else if encoded != nil {
+			b, repeats = bytes.CutPrefix(b, encoded)
 		}
-		b = b[len(encoded):]
-		p := partitionOf(e.Key.Slot)
-		if i > 0 && p != d.partition {
+		if !repeats || encoded == nil {
+			if e.Row, rest, err = crdt.ConsumeRow(b); err != nil || repeats || !d.made(e.Row) {
+				return d, nil, cmp.Or(err, errMalformed)
+			}
+			encoded, b = b[:len(b)-len(rest)], rest
+		}
+		p := ds.partitionOf(e.Key.Slot)
+		if ds.bytes += len(e.Key.Sort) + len(encoded); ds.bytes > p2p.MaxMessage || len(d.rows) > 0 && p != d.partition {
 			return d, nil, errMalformed
 		}
 		d.partition = p
@@ -166,37 +188,44 @@ type batch struct {
 	number      uint64 // unique for the coordinator
 	ring        uint64 // digest of the coordinator's ring view
 	deltas      []delta
+	bytes       int64 // of its keys and rows, if it was decoded
 }
 
-// batchVersion is the first byte of an encoded batch.
-const batchVersion = 1
+// The first byte of an encoded batch. Only letters have packed ones: all who take those read them.
+const plainBatch, packedBatch = 1, 2
 
-func (b *batch) encode() []byte {
-	size := 128
-	for i := range b.deltas {
-		for _, e := range b.deltas[i].rows {
-			size += len(e.Key.Sort) + valueBytes(e.Row) + 48
-		}
-	}
-	out := append(make([]byte, 0, size), batchVersion, byte(len(b.coordinator)))
+func (b *batch) append(out []byte, version byte) []byte {
+	keys := keyList{packs: version == packedBatch}
+	out = append(out, version, byte(len(b.coordinator)))
 	out = append(out, b.coordinator...)
 	out = binary.BigEndian.AppendUint64(out, b.number)
 	out = binary.BigEndian.AppendUint64(out, b.ring)
 	out = binary.AppendUvarint(out, uint64(len(b.deltas)))
 	for i := range b.deltas {
-		out = b.deltas[i].append(out)
+		out = b.deltas[i].append(out, &keys)
 	}
 	return out
 }
 
+// plain returns a batch of this node as every build reads it.
+func (s *Store) plain(message []byte) []byte {
+	if message[0] == packedBatch {
+		if b, err := decodeBatch(message, s.partitionOf); err == nil { // else no peer takes it either
+			return b.append(nil, plainBatch)
+		}
+	}
+	return message
+}
+
 // decodeBatch decodes a whole message. The batch aliases it.
 func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch, error) {
-	if len(b) > 0 && b[0] > batchVersion {
+	if len(b) > 0 && b[0] > packedBatch {
 		return nil, errLater
 	}
-	if len(b) < 2 || b[0] != batchVersion || len(b) < 2+int(b[1])+16 {
+	if len(b) < 2 || b[0] < plainBatch || len(b) < 2+int(b[1])+16 {
 		return nil, errMalformed
 	}
+	ds := deltas{partitionOf: partitionOf, keys: keyList{packs: b[0] == packedBatch}}
 	id, b := b[2:2+int(b[1])], b[2+int(b[1]):]
 	out := &batch{
 		coordinator: p2p.NodeID(id),
@@ -208,10 +237,9 @@ func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch
 		return nil, err
 	}
 	out.deltas = make([]delta, 0, min(count, len(b)/64))
-	var sorts texts
 	for range count {
 		var d delta
-		if d, b, err = consumeDelta(b, &sorts, partitionOf); err != nil {
+		if d, b, err = ds.consume(b); err != nil {
 			return nil, err
 		}
 		out.deltas = append(out.deltas, d)
@@ -219,5 +247,6 @@ func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch
 	if len(b) != 0 {
 		return nil, errMalformed
 	}
+	out.bytes = int64(ds.bytes)
 	return out, nil
 }

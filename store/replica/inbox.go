@@ -70,7 +70,7 @@ func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
 		return
 	}
 	s.noticeRing(b.coordinator, b.ring)
-	work := &remoteBatch{s: s, batch: b, bytes: int64(len(message)), done: func(err error) {
+	work := &remoteBatch{s: s, batch: b, done: func(err error) {
 		if err == nil {
 			s.acks.add(ackTo{b.coordinator, s.lagsIn(b)}, b.number)
 		}
@@ -93,7 +93,7 @@ func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, 
 	}
 	s.noticeRing(b.coordinator, b.ring)
 	done := make(chan error, 1)
-	work := &remoteBatch{s: s, batch: b, bytes: int64(len(message)), hint: hint, done: func(err error) { done <- err }}
+	work := &remoteBatch{s: s, batch: b, hint: hint, done: func(err error) { done <- err }}
 	if err := s.submit(ctx, work); err != nil {
 		return nil, wireError(err)
 	}

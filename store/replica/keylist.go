@@ -12,38 +12,22 @@ func appendKey(b []byte, k store.Key) []byte { return new(keyList).append(b, k) 
 
 func consumeKey(b []byte) (store.Key, []byte, error) { return new(keyList).consume(b) }
 
-// texts holds the sorts of keys that are decoded together, several in one allocation.
-type texts struct{ room strings.Builder }
-
-// textsRoom is the memory that one such key can keep in use.
-const textsRoom = 512
-
-// consumeKey decodes a key by itself.
-func (t *texts) consumeKey(b []byte) (store.Key, []byte, error) {
-	head, tail, sort, rest, err := cutKey(b)
-	if err != nil || head+tail > 0 {
-		return store.Key{}, nil, errMalformed
-	}
-	if t.room.Cap()-t.room.Len() < len(sort) {
-		t.room.Reset()
-		t.room.Grow(max(len(sort), min(textsRoom, len(b))))
-	}
-	at := t.room.Len()
-	t.room.Write(sort)
-	return store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2]), Sort: t.room.String()[at:]}, rest, nil
-}
-
 // keyList encodes or decodes keys one after another. The zero keyList takes each by itself, as
-// messages have them.
+// most messages have them.
 //
-// The logs pack their lists: the keys of a write are mostly one post in many homes, or many posts
+// The logs and letters pack their lists: the keys of a write are mostly one post in many homes, or many posts
 // in one. In place of its length, a packed key has packedMark plus the number of bytes with which
 // its sort begins like the one before; then the number with which it ends like that; then the
 // length and the bytes of what lies between.
 type keyList struct {
 	packs  bool
 	before string // the last sort, if it packs
+	// sorts has those that were decoded last, several in one allocation.
+	sorts strings.Builder
 }
+
+// sortsRoom is the memory that one decoded key can keep in use.
+const sortsRoom = 512
 
 // packedMark is longer than any sort, so that a list that is not packed reads like one that is.
 const packedMark = store.MaxSort + 1
@@ -83,7 +67,16 @@ func (l *keyList) consume(b []byte) (store.Key, []byte, error) {
 	if err != nil || head+tail > len(l.before) {
 		return store.Key{}, nil, errMalformed
 	}
-	sort := l.before[:head] + string(middle) + l.before[len(l.before)-tail:]
+	if size := head + len(middle) + tail; l.sorts.Cap()-l.sorts.Len() < size {
+		room := min(4*l.sorts.Cap(), sortsRoom)
+		l.sorts.Reset()
+		l.sorts.Grow(max(size, room))
+	}
+	at := l.sorts.Len()
+	l.sorts.WriteString(l.before[:head])
+	l.sorts.Write(middle)
+	l.sorts.WriteString(l.before[len(l.before)-tail:])
+	sort := l.sorts.String()[at:]
 	if l.packs {
 		l.before = sort
 	}

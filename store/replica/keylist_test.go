@@ -39,7 +39,7 @@ func TestLogsOfEarlierDataFormatsAreRead(t *testing.T) {
 	}
 }
 
-func TestWhatKeysShareIsLoggedOnceButNeverTakenFromAPeer(t *testing.T) {
+func TestWhatKeysShareIsLoggedOnceButNotTakenFromAPageOfDots(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 100)
 	for _, sorts := range [][2]string{{long + "1", long + "2"}, {"1" + long, "2" + long}} {
@@ -49,7 +49,7 @@ func TestWhatKeysShareIsLoggedOnceButNeverTakenFromAPeer(t *testing.T) {
 			t.Errorf("%d bytes for %q", len(logged), sorts)
 		}
 		if _, err := consumeTouched(logged, new(keyList)); err == nil {
-			t.Error("a message may have packed keys, and so stand for 200 times its size")
+			t.Error("a page may have packed keys, and so stand for 200 times its size")
 		}
 	}
 }

@@ -156,6 +156,7 @@ type outbox struct {
 	order   []*delivery // oldest first; may include completed ones
 	next    uint64
 	bytes   int
+	encoded []byte        // where seal works
 	latency time.Duration // smoothed time to an acknowledgement
 	eased   chan struct{} // closed and replaced when fewer bytes may be in flight
 	kick    chan struct{} // wakes the pusher
@@ -192,13 +193,14 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 
 // seal encodes a delivery and closes it to further deltas. If the outbox is too large, it
 // drops the oldest deliveries and leaves them to anti-entropy.
-func (o *outbox) seal(d *delivery, now time.Time) {
+func (o *outbox) seal(d *delivery, version byte, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.open[d.topic] == d {
 		delete(o.open, d.topic)
 	}
-	d.message, d.sent = d.batch.encode(), now
+	o.encoded = d.batch.append(o.encoded[:0], version)
+	d.message, d.sent = slices.Clone(o.encoded), now
 	d.batch.deltas = nil
 	o.bytes += len(d.message) - d.size
 	d.size = len(d.message)

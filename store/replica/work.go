@@ -69,13 +69,12 @@ func (w *localWrite) finish(err error) {
 type remoteBatch struct {
 	s     *Store
 	batch *batch
-	bytes int64
 	hint  bool // to be kept for unreachable owners
 	whole bool // all of the batch is stored here
 	done  func(error)
 }
 
-func (w *remoteBatch) size() int64 { return w.bytes }
+func (w *remoteBatch) size() int64 { return w.batch.bytes }
 
 func (w *remoteBatch) add(t *txn) error {
 	w.whole = true
@@ -103,7 +102,7 @@ func (w *remoteBatch) takes(t *txn, p store.Partition) bool {
 	if t.peek(p).dropping {
 		return false
 	}
-	t.record(p).hinted += w.bytes / int64(len(w.batch.deltas))
+	t.record(p).hinted += w.batch.bytes / int64(len(w.batch.deltas))
 	return true
 }
 
