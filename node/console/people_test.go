@@ -44,6 +44,7 @@ func TestPeople(t *testing.T) {
 		"a repost is taken back, not deleted":                           reposts,
 		"an author edits a post, and deletes it":                        editing,
 		"a draft outlives a reload":                                     drafts,
+		"what is written while a post is on its way stays":              meanwhile,
 		"a post is scheduled, and published sooner":                     scheduling,
 		"addresses in texts are links":                                  links,
 		"edits, counts and deletions come live":                         live,
@@ -404,6 +405,31 @@ func drafts(t *testing.T, s *stage) {
 	p.until(`!Object.keys(localStorage).some(name => name.startsWith('draft'))`)
 }
 
+func meanwhile(t *testing.T, s *stage) {
+	p := s.page(s.join(t, "hasty"), "#/home")
+	p.run(`const really = fetch; window.fetch = async (path, how) => {
+		const reply = await really(path, how);
+		if (path.endsWith('/v1/posts') && !window.answer) await new Promise((answer) => { window.answer = answer });
+		return reply;
+	}`)
+	p.fill("#post-text", "the first")
+	p.click(".composer .main")
+	p.until(`Boolean(window.answer)`)
+	p.fill("#post-text", "the second")
+	p.do(chromedp.SetUploadFiles("#post-files", recorded(t, "recordings/testdata/*.*")[:1]))
+	p.run(`window.answer()`)
+	p.shows("#say", "Posted")
+	p.until(`document.querySelector('#post-text').value === 'the second' && document.querySelectorAll('.tray li').length === 1`)
+
+	p.goTo("#/me") // where no stream brings it
+	p.visible(".profile")
+	p.shows(".post .text", "the first")
+	p.do(chromedp.KeyEvent("c"))
+	p.fill("#new-text", "the third")
+	p.click("dialog .composer .main")
+	p.shows(".post .text", "the third")
+}
+
 func scheduling(t *testing.T, s *stage) {
 	p := s.page(s.join(t, "plans"), "#/home")
 	p.fill("#post-text", "see you next week")
@@ -645,6 +671,7 @@ func keys(t *testing.T, s *stage) {
 	p.do(chromedp.KeyEvent("without a mouse"))
 	tabTo("dialog .composer .main")
 	p.do(chromedp.KeyEvent(kb.Enter))
+	p.shows("#say", "Posted")
 	p.goTo("#/me")
 	p.shows(".post .text", "without a mouse")
 	p.do(chromedp.KeyEvent("j"))

@@ -61,7 +61,7 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
   text.required = attached.isEmpty();
   const f = form({ class: 'composer', 'aria-label': edit ? 'Edit' : replyTo ? 'Reply' : 'New post', oninput: changed }, async () => {
     await attached.ready();
-    const ids = attached.all().map((m) => m.id);
+    const [sent, ids] = [text.value, attached.all().map((m) => m.id)];
     const at = time.value && new Date(time.value);
     const { content_warning: warned, sensitive: covered, hours, multiple } = f.elements;
     const covering = { content_warning: warned.value.trim(), sensitive: covered.checked };
@@ -70,13 +70,13 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
     const made = edit
       ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { text: text.value || undefined, media: ids, ...covering })
       : await post('/v1/posts', { text: text.value, visibility: visibility.value, ...covering, poll, quote: quote?.id, ...(ids.length && { media: ids }), ...(replyTo && { reply_to: replyTo.id }), ...(at && { publish_at: at }) }, key);
-    text.value = start;
+    // What was added while the reply took its time is for the next post.
+    if (text.value.startsWith(sent)) text.value = start + text.value.slice(sent.length);
     time.value = warned.value = options.value = '';
     covered.checked = false;
-    attached.start();
-    text.required = true;
-    kept.set();
-    notice();
+    attached.drop(ids);
+    changed();
+    if (text.value === start && attached.isEmpty()) kept.set();
     say(at ? `Will be published at ${at.toLocaleString()}` : made.queue ? 'Will be published when a moderator approves it' : { Save: 'Saved', Reply: 'Answered', Post: 'Posted' }[what]);
     if (made.queue) f.closest('dialog')?.close(); // there is no post to show yet
     else done?.({ ...made, quoted: quote });

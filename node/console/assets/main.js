@@ -253,7 +253,7 @@ addEventListener('hashchange', ({ newURL = location.href }) => { if (newURL === 
 addEventListener('again', () => show());
 addEventListener('operator', () => { if (location.hash.startsWith('#/cluster')) show(); });
 addEventListener('unread', refreshUnread);
-addEventListener('posted', ({ detail }) => shown.onPosted?.(detail));
+addEventListener('posted', ({ detail }) => (shown.onPosted ?? refresh)(detail));
 let user = viewer()?.id;
 addEventListener('account', () => {
   drawAccount();

@@ -98,14 +98,10 @@ export function tray(id, box, begun, changed) {
   box.addEventListener('paste', (event) => given(event, event.clipboardData));
   box.addEventListener('dragover', (event) => { if (event.dataTransfer.types.includes('Files')) event.preventDefault(); });
   box.addEventListener('drop', (event) => given(event, event.dataTransfer));
-  const start = (all) => {
-    list.replaceChildren();
-    items.clear();
-    all?.forEach((m) => show(add(), m));
-  };
-  start(begun);
+  begun?.forEach((m) => show(add(), m));
   return {
-    node, start,
+    node,
+    drop: (ids) => items.forEach(({ media }, row) => { if (ids.includes(media?.id) && items.delete(row)) row.remove(); }),
     all: () => [...items.values()].map((item) => item.media).filter(Boolean),
     isEmpty: () => items.size === 0,
     // ready waits for uploads, and fails if one does.
