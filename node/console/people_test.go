@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -45,6 +46,7 @@ func TestPeople(t *testing.T) {
 		"an author edits a post, and deletes it":                        editing,
 		"a draft outlives a reload":                                     drafts,
 		"what is written while a post is on its way stays":              meanwhile,
+		"a post that came before the stream began is not missed":        early,
 		"a post is scheduled, and published sooner":                     scheduling,
 		"addresses in texts are links":                                  links,
 		"edits, counts and deletions come live":                         live,
@@ -325,6 +327,21 @@ func live(t *testing.T, s *stage) {
 	p.until(`document.querySelector('.post .like').textContent.includes('1')`)
 	a.call("DELETE", "/v1/posts/"+id, nil)
 	p.until(`!document.querySelector('.post')`)
+}
+
+func early(t *testing.T, s *stage) {
+	a := s.join(t, "early")
+	p := s.page(a, "#/home")
+	const late = `delete window.SharedWorker; const really = fetch, begun = new Promise((begin) => { window.begin = begin });
+		window.fetch = async (path, how) => (path.startsWith('/v1/stream') && await begun, really(path, how))`
+	if _, err := chromedp.Call(p.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: late}); err != nil {
+		t.Fatal(err)
+	}
+	p.run(`location.reload()`)
+	p.until(`Boolean(window.begin && document.querySelector('.foot')?.textContent.includes('Nothing here yet'))`)
+	a.post("in between")
+	p.run(`window.begin()`)
+	p.shows(".post .text", "in between")
 }
 
 func messages(t *testing.T, s *stage) {

@@ -24,8 +24,7 @@ export function endless(path, list, nothing, show) {
       foot.replaceChildren(empty(`${error.message} `, button('Try again', () => more(cursor), { class: 'quiet' })));
     }
   }
-  more('');
-  return { foot, more };
+  return { foot, more, loaded: more('') };
 }
 
 const maxShown = 1000; // posts that a page keeps
@@ -48,7 +47,7 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
     pages.push({ cursor, ids: posts.map((p) => p.id) });
     list.append(...fresh(posts).map((p) => card(p)));
   }
-  const { foot, more } = endless(path, list, nothing, show);
+  const { foot, more, loaded } = endless(path, list, nothing, show);
 
   function reveal() {
     const cards = [...waiting.values()].sort((a, b) => (a.id < b.id ? 1 : -1)).map((p) => card(p));
@@ -80,6 +79,7 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
   });
 
   async function refresh() {
+    await loaded;
     for (const page of pages.filter((p, i) => i === 0 || isInView(p))) {
       const before = actions;
       const now = (await get(withCursor(path, page.cursor))).items.map((item) => item.post ?? item);

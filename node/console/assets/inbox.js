@@ -50,8 +50,9 @@ export function notifications() {
     list.append(...items.map(item));
     if (!cursor) await read(items);
   }
-  const { foot } = endless(path, list, 'Nothing yet. You are told here when somebody follows, mentions, answers, likes or reposts you.', show);
+  const { foot, loaded } = endless(path, list, 'Nothing yet. You are told here when somebody follows, mentions, answers, likes or reposts you.', show);
   async function refresh() {
+    await loaded;
     const { items } = await get(path);
     if (!items.length || items[0].id === newest) return;
     // Similar ones are combined, and then have the id of the newest: those here may be in others now.

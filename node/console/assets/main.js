@@ -110,11 +110,7 @@ function take(event, data) {
   }
 }
 
-let link = 'off';
-
 function connection(state) {
-  if (link === 'reconnecting' && state === 'live') refresh();
-  link = state;
   const pill = byID('live');
   pill.textContent = { live: 'live', reconnecting: 'reconnecting…', off: '' }[state];
   pill.className = `pill ${state}`;

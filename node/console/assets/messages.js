@@ -18,8 +18,9 @@ function item(c) {
 
 export function conversations() {
   const list = el('ul', { class: 'plain feed' });
-  const { foot } = endless('/v1/conversations', list, 'No messages yet. Write to somebody: only those you mention will see it.', (items) => list.append(...items.map(item)));
+  const { foot, loaded } = endless('/v1/conversations', list, 'No messages yet. Write to somebody: only those you mention will see it.', (items) => list.append(...items.map(item)));
   async function refresh() {
+    await loaded;
     const { items } = await get('/v1/conversations');
     const is = new Set(items.map((c) => c.id));
     for (const node of [...list.children]) if (is.has(node.dataset.id)) node.remove();

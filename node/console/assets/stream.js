@@ -41,6 +41,7 @@ async function follow({ token, seen, channels }, signal, take, last) {
       if (response.status === 401) return take('state', 'off');
       if (!response.ok) throw new Error(`the node answered ${response.status}`);
       take('state', 'live');
+      take('gap'); // since the views were read
       wait = first;
       for await (const e of events(response.body)) {
         if (signal.aborted) return;
