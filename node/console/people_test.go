@@ -382,8 +382,9 @@ func reposts(t *testing.T, s *stage) {
 	p := s.page(a, "#/user/"+a.id)
 	p.shows(".post .note", "reposted")
 	p.until(`!document.querySelector('[data-act=remove]')`)
+	p.run(`new MutationObserver(() => { window.released ||= document.querySelector('.post .repost')?.ariaPressed === 'false' }).observe(document.body, { childList: true, subtree: true, attributes: true })`)
 	p.click(".post .repost")
-	p.until(`document.querySelector('.post .repost').ariaPressed === 'false'`)
+	p.until(`window.released === true`) // the next refresh takes the post away
 	p.refreshed(`!document.querySelector('.post')`)
 }
 

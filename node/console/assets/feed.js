@@ -2,7 +2,7 @@
 
 import { button, el, empty, many } from './dom.js';
 import { get, part } from './api.js';
-import { actions, card, change, meetAuthors } from './posts.js';
+import { acting, actions, card, change, meetAuthors } from './posts.js';
 
 const withCursor = (url, cursor) => (cursor ? `${url}${url.includes('?') ? '&' : '?'}cursor=${part(cursor)}` : url);
 
@@ -84,7 +84,7 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
       const before = actions;
       const now = (await get(withCursor(path, page.cursor))).items.map((item) => item.post ?? item);
       await meetAuthors(now);
-      if (before !== actions) return; // the reader was faster
+      if (acting || before !== actions) return; // the reader was faster
       const is = new Set(now.map((p) => p.id));
       if (isOrdered) {
         if (page === pages[0] && list.firstChild && now.length && fresh(now).length === now.length) isBehind = true;

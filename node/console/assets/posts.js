@@ -227,16 +227,19 @@ const acts = {
 const open = new Set(['copy', 'whole', 'uncover']); // to those who are not logged in
 
 export let actions = 0; // begun and ended: what was read before the last may be outdated
+export let acting = 0; // not ended
 
 // perform does what a button of a post is for.
 export function perform(name, node, control = node) {
   return guard(control, async () => {
     if (!viewer() && !open.has(name)) return void (location.hash = '#/login');
     actions++;
+    acting++;
     try {
       await acts[name](node.post.reposted ?? node.post, node, control);
     } finally {
       actions++;
+      acting--;
     }
   })();
 }
