@@ -209,7 +209,7 @@ func (g checkedGossip) Publish(ctx context.Context, batch []byte) error {
 type earlierTransport struct{ p2p.Transport }
 
 func (t earlierTransport) Handle(protocol string, h p2p.Handler) {
-	if !strings.HasSuffix(protocol, "/2") && protocol != "replica/letter" {
+	if !strings.HasSuffix(protocol, "/2") {
 		t.Transport.Handle(protocol, h)
 	}
 }

@@ -15,7 +15,7 @@ const Wire = 3
 
 // The protocol names of this package.
 const (
-	protoLetter   = "replica/letter"   // one-way: batch, or ackMark and what protoAck takes
+	protoLetter   = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
 	protoAck      = "replica/ack"      // one-way: numbers of durable batches
