@@ -128,11 +128,7 @@ func (b *buffer) admit(r *run, key []byte) {
 	if bytes.HasPrefix(key, r.prefix) {
 		return
 	}
-	n := 0
-	for n < len(key) && key[n] == r.prefix[n] {
-		n++
-	}
-	r.prefix = r.prefix[:n]
+	r.prefix = r.prefix[:sharedBytes(key, r.prefix)]
 	for i, k := range r.keys {
 		r.keys[i].short = r.abbreviate(b.key(b.entries[k.entry]))
 	}
