@@ -47,6 +47,7 @@ func TestPeople(t *testing.T) {
 		"a draft outlives a reload":                                     drafts,
 		"what is written while a post is on its way stays":              meanwhile,
 		"a post that came before the stream began is not missed":        early,
+		"what is written while a message is on its way stays":           chatting,
 		"a post is scheduled, and published sooner":                     scheduling,
 		"addresses in texts are links":                                  links,
 		"edits, counts and deletions come live":                         live,
@@ -423,13 +424,16 @@ func drafts(t *testing.T, s *stage) {
 	p.until(`!Object.keys(localStorage).some(name => name.startsWith('draft'))`)
 }
 
+// holdReply keeps the reply to the next POST from the page, until it calls window.answer.
+const holdReply = `{ delete window.answer; const really = fetch; window.fetch = async (path, how) => {
+	const reply = await really(path, how);
+	if (how?.method === 'POST' && /v1.(posts|notifications)$/.test(path) && !window.answer) await new Promise((answer) => { window.answer = answer });
+	return reply;
+} }`
+
 func meanwhile(t *testing.T, s *stage) {
 	p := s.page(s.join(t, "hasty"), "#/home")
-	p.run(`const really = fetch; window.fetch = async (path, how) => {
-		const reply = await really(path, how);
-		if (path.endsWith('/v1/posts') && !window.answer) await new Promise((answer) => { window.answer = answer });
-		return reply;
-	}`)
+	p.run(holdReply)
 	p.fill("#post-text", "the first")
 	p.click(".composer .main")
 	p.until(`Boolean(window.answer)`)
@@ -446,6 +450,28 @@ func meanwhile(t *testing.T, s *stage) {
 	p.fill("#new-text", "the third")
 	p.click("dialog .composer .main")
 	p.shows(".post .text", "the third")
+}
+
+func chatting(t *testing.T, s *stage) {
+	a, b := s.join(t, "chats"), s.join(t, "listens")
+	b.post("hello, @chats", "visibility", "direct")
+	p := s.page(a, "#/messages")
+	typesOn := func() {
+		p.run(holdReply)
+		p.fill("#message", "one")
+		p.click("form:has(#message) .main")
+		p.until(`Boolean(window.answer)`)
+		p.fill("#message", "onetwo")
+		p.run(`window.answer()`)
+		p.until(`document.querySelector('#message').value === 'two'`)
+	}
+	p.refreshed(`Boolean(document.querySelector('li.unread'))`)
+	p.click("li a.person")
+	p.shows(".said .text", "hello")
+	typesOn()
+	p.goTo("#/channel/chats")
+	p.shows("h1", "Channel chats")
+	typesOn()
 }
 
 func scheduling(t *testing.T, s *stage) {

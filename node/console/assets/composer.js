@@ -1,6 +1,6 @@
 // The form that writes posts: audience, draft, and completion of names and hashtags.
 
-import { check, choice, el, field, form, input, say } from './dom.js';
+import { check, choice, el, field, form, input, say, takeOut } from './dom.js';
 import { call, get, meet, newKey, part, post, viewer, whoIs } from './api.js';
 import { audiences, nameOf } from './posts.js';
 import { complete } from './complete.js';
@@ -70,8 +70,7 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
     const made = edit
       ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { text: text.value || undefined, media: ids, ...covering })
       : await post('/v1/posts', { text: text.value, visibility: visibility.value, ...covering, poll, quote: quote?.id, ...(ids.length && { media: ids }), ...(replyTo && { reply_to: replyTo.id }), ...(at && { publish_at: at }) }, key);
-    // What was added while the reply took its time is for the next post.
-    if (text.value.startsWith(sent)) text.value = start + text.value.slice(sent.length);
+    takeOut(text, sent, start);
     time.value = warned.value = options.value = '';
     covered.checked = false;
     attached.drop(ids);

@@ -123,6 +123,12 @@ export function form(attributes, act, ...children) {
   return f;
 }
 
+// takeOut removes a text that was sent from its control. What was typed while the reply took its
+// time is for the next one.
+export function takeOut(control, sent, start = '') {
+  if (control.value.startsWith(sent)) control.value = start + control.value.slice(sent.length);
+}
+
 // dialog shows content above the page until it is closed, and returns the element.
 export function dialog(title, ...content) {
   const d = el('dialog', { 'aria-label': title }, el('div', {},

@@ -1,6 +1,6 @@
 // Notifications and channels.
 
-import { again, ago, ask, button, el, empty, form, icon, input } from './dom.js';
+import { again, ago, ask, button, el, empty, form, icon, input, takeOut } from './dom.js';
 import { call, get, meet, part, post, put, viewer, whoIs } from './api.js';
 import { face, gist, person, rich } from './posts.js';
 import { endless } from './feed.js';
@@ -104,8 +104,9 @@ export async function channel(name) {
   if (!list.childElementCount) list.append(empty('Nothing was said here in the last 7 days. Say hello.'));
   const text = el('input', { id: 'message', name: 'message', dir: 'auto', required: true, maxlength: 4096, autocomplete: 'off' });
   const say = form({ class: 'row', 'aria-label': 'Say something' }, async () => {
-    const said = await post('/v1/notifications', { channel: name, message: text.value });
-    text.value = '';
+    const sent = text.value;
+    const said = await post('/v1/notifications', { channel: name, message: sent });
+    takeOut(text, sent);
     if (said?.id) await add(said);
   }, el('label', { for: text.id, class: 'visually-hidden' }, 'Message'), text, el('button', { type: 'submit', class: 'main' }, 'Say'));
   const node = el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, it?.title ?? `Channel ${name}`), go), tabs, it && members(it), list, say);

@@ -1,6 +1,6 @@
 // Conversations: the direct posts that the same people write to one another.
 
-import { again, ago, button, el, empty, form, icon } from './dom.js';
+import { again, ago, button, el, empty, form, icon, takeOut } from './dom.js';
 import { get, newKey, part, post, viewer, whoIs } from './api.js';
 import { face, gist, meetAuthors, nameOf, rich, write } from './posts.js';
 import { endless } from './feed.js';
@@ -64,8 +64,9 @@ export async function conversation(id) {
   await load();
   const text = el('textarea', { id: 'message', name: 'text', dir: 'auto', rows: 1, required: true, maxlength: 5000, 'aria-label': 'Message', placeholder: 'Message', oninput: () => { key = newKey(); } });
   const say = form({ class: 'row say', 'aria-label': 'Write a message' }, async () => {
-    await post('/v1/posts', { text: text.value, reply_to: newest.id, visibility: 'direct' }, key);
-    text.value = '';
+    const sent = text.value;
+    await post('/v1/posts', { text: sent, reply_to: newest.id, visibility: 'direct' }, key);
+    takeOut(text, sent);
     await load();
   }, text, el('button', { type: 'submit', class: 'main' }, 'Send'));
   text.addEventListener('keydown', (event) => {
