@@ -77,9 +77,6 @@ const (
 	applyChunk = 128                    // rows indexed at once
 	pause      = 100 * time.Millisecond // time for changes to accumulate
 	maxHeld    = 100_000                // keys held; beyond that, partitions are indexed again
-	// idleFactor is the ratio of the indexer's idle time to its working time. Under load it
-	// leaves room for requests, and still reads most rows while the engine has them in memory.
-	idleFactor = 1
 )
 
 // NewIndexer returns an indexer. It answers for no partition before Run.
@@ -98,7 +95,7 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 		Ready:  func(context.Context) error { return x.seen(x.ready()) },
 		Take:   func(ctx context.Context, cs []store.Change) error { return x.seen(x.take(ctx, cs)) },
 		Tend:   func(ctx context.Context) error { return x.seen(x.tend(ctx)) },
-		Passed: func(uint64) uint64 { return x.saved.Load() }, Chunk: readChunk, Wake: x.kicked, Gather: pause, Idle: idleFactor,
+		Passed: func(uint64) uint64 { return x.saved.Load() }, Chunk: readChunk, Wake: x.kicked, Gather: pause,
 	})
 	return x
 }

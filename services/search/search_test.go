@@ -55,6 +55,8 @@ type machine struct {
 	full  bool // its disk is full
 	lags  bool
 	owned func(store.Partition) bool
+
+	takes, worked time.Duration // for a batch of documents, and for all so far
 }
 
 // simulate runs a test on n nodes in virtual time.
@@ -95,6 +97,10 @@ func (d disk) Apply(b text.Batch) error {
 	defer d.m.mu.Unlock()
 	if d.m.full {
 		return errors.New("the disk is full")
+	}
+	if len(b.Put) > 0 {
+		time.Sleep(d.m.takes)
+		d.m.worked += d.m.takes
 	}
 	return d.Memory.Apply(b)
 }
@@ -659,6 +665,23 @@ func TestTheLagIsAllOfTheLogThatTheIndexDoesNotHave(t *testing.T) {
 		lags(m.rows.Last() - had)
 		m.set(func(m *machine) { m.full = false })
 		lags(0)
+	})
+}
+
+func TestAnIndexThatLagsDoesNotRest(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, w *world) {
+		m, ada := w.nodes[0], w.signUp("ada", "")
+		w.settle()
+		m.stop()
+		for range 3000 { // three reads
+			w.post(ada, "grape", social.Public)
+		}
+		m.takes = 50 * time.Millisecond
+		m.start()
+		time.Sleep(time.Second)
+		if m.stop(); m.worked < time.Second {
+			t.Errorf("it worked for %v of a second", m.worked)
+		}
 	})
 }
 
