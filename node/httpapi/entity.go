@@ -34,10 +34,10 @@ func (x *exchange) isTagged() bool {
 func (x *exchange) tag(body []byte) {
 	x.held = false
 	sum := xxh3.Hash128(body).Bytes()
-	h, tag := x.Header(), `"`+hex.EncodeToString(sum[:])+`"`
-	h.Set("Cache-Control", "private, no-cache") // a browser may keep it, and asks each time
-	h.Set("Etag", "W/"+tag)                     // last: it is the eighth, after which any Set makes the map grow
-	if console.Matches(x.r.Header.Get("If-None-Match"), tag) {
+	h, tag := x.Header(), `W/"`+hex.EncodeToString(sum[:])+`"`
+	h["Cache-Control"] = noCache // a browser may keep it, and asks each time
+	h["Etag"] = []string{tag}    // last: it is the eighth, after which any other makes the map grow
+	if console.Matches(x.r.Header.Get("If-None-Match"), tag[len("W/"):]) {
 		x.status = http.StatusNotModified
 		h.Del("Content-Type")
 		h.Del("Content-Length")

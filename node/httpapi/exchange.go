@@ -43,6 +43,9 @@ type exchange struct {
 	page   *[]byte // taken from pages
 }
 
+// Values of headers that replies share. Nothing changes a value in place.
+var noStore, noCache, noSniff, jsonType = []string{"no-store"}, []string{"private, no-cache"}, []string{"nosniff"}, []string{"application/json"}
+
 type exchangeKey struct{}
 
 func exchangeOf(ctx context.Context) *exchange {
@@ -69,9 +72,7 @@ func (a *api) serve(w http.ResponseWriter, r *http.Request) {
 	x.req.ID = x.id
 	defer x.finish()
 	h := w.Header()
-	h.Set(client.HeaderRequestID, x.id)
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Content-Type-Options", "nosniff")
+	h[client.HeaderRequestID], h["Cache-Control"], h["X-Content-Type-Options"] = []string{x.id}, noStore, noSniff
 	share(h, r)
 	x.awaitBody()
 
@@ -120,9 +121,9 @@ func (x *exchange) WriteHeader(status int) {
 	if x.status == 0 || x.held {
 		x.status = status
 		h := x.Header()
-		h.Set(client.HeaderSession, x.req.Token())
+		h[client.HeaderSession] = []string{x.req.Token()}
 		if copies, wrote := x.req.Copies(); wrote {
-			h.Set(client.HeaderCopies, strconv.Itoa(copies))
+			h[client.HeaderCopies] = []string{strconv.Itoa(copies)}
 		}
 		if x.held = status == http.StatusOK && x.isTagged(); x.held {
 			return

@@ -172,7 +172,7 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 			return nil, x.faultOf(err)
 		}
 		if out, ok := any(out).(list); ok {
-			out.sealCursors(x)
+			out.complete(x)
 		}
 		return out, nil
 	})

@@ -15,20 +15,15 @@ import (
 	"grapevine/store"
 )
 
-// rawReply is JSON that a service has encoded. It sets Content-Length, because a chunked
-// reply would cost another write to the connection.
+// rawReply is JSON that a service has encoded.
 type rawReply struct {
-	ContentType   string `header:"Content-Type" hidden:"true"`
-	ContentLength int    `header:"Content-Length" hidden:"true"`
-	Body          []byte
+	Body []byte
 
-	next, prev string  // cursors that sealCursors adds to Body
+	next, prev string  // cursors that complete adds to Body
 	room       *[]byte // of pages, if Body lies in one
 }
 
-func raw(body []byte) *rawReply {
-	return &rawReply{ContentType: "application/json", ContentLength: len(body), Body: body}
-}
+func raw(body []byte) *rawReply { return &rawReply{Body: body} }
 
 // objectEnd ends the body of every rawReply with cursors.
 const objectEnd = "}\n"

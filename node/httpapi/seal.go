@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -93,6 +94,9 @@ const eventOf = "event"
 type listed interface{ openCursor(x *exchange) error }
 
 func (p *Paging) openCursor(x *exchange) error {
+	if p.Cursor == "" {
+		return nil
+	}
 	text, ok := x.api.seals.open(p.Cursor, x.pageOf())
 	if p.Cursor = text; !ok {
 		return social.InvalidField("cursor", "is not one that a page of this list gave you; leave it out to begin anew")
@@ -101,26 +105,27 @@ func (p *Paging) openCursor(x *exchange) error {
 }
 
 // list is the reply of a list. Its cursors are readable until register seals them.
-type list interface{ sealCursors(x *exchange) }
+type list interface{ complete(x *exchange) }
 
-func (p *pageReply[T]) sealCursors(x *exchange) { sealPage(x, &p.Body) }
+func (p *pageReply[T]) complete(x *exchange) { sealPage(x, &p.Body) }
 
-func (p *usersReply) sealCursors(x *exchange) { sealPage(x, &p.Body.Page) }
+func (p *usersReply) complete(x *exchange) { sealPage(x, &p.Body.Page) }
 
-func (p *gatheredReply[T]) sealCursors(x *exchange) { sealPage(x, &p.Body.Page) }
+func (p *gatheredReply[T]) complete(x *exchange) { sealPage(x, &p.Body.Page) }
 
 func sealPage[T any](x *exchange, p *social.Page[T]) {
 	p.Next, p.Prev = x.api.seals.seal(p.Next, x.pageOf()), x.api.seals.seal(p.Prev, x.pageOf())
 }
 
-func (r *rawReply) sealCursors(x *exchange) {
-	x.page = r.room
-	if r.next == "" && r.prev == "" {
-		return
+// complete also sets Content-Length, because a chunked reply would cost another write to the
+// connection.
+func (r *rawReply) complete(x *exchange) {
+	if x.page = r.room; r.next != "" || r.prev != "" {
+		b, use := r.Body[:len(r.Body)-len(objectEnd)], x.pageOf()
+		b = appendText(b, "next", x.api.seals.seal(r.next, use))
+		b = appendText(b, "prev", x.api.seals.seal(r.prev, use))
+		r.Body = append(b, objectEnd...)
 	}
-	b := r.Body[:len(r.Body)-len(objectEnd)]
-	b = appendText(b, "next", x.api.seals.seal(r.next, x.pageOf()))
-	b = appendText(b, "prev", x.api.seals.seal(r.prev, x.pageOf()))
-	r.Body = append(b, objectEnd...)
-	r.ContentLength = len(r.Body)
+	h := x.Header()
+	h["Content-Type"], h["Content-Length"] = jsonType, []string{strconv.Itoa(len(r.Body))}
 }

@@ -20,6 +20,9 @@ func (h head) whole() bool { return len(h.ids) < h.limit }
 
 // page returns what a scan of the list would, and whether the head reaches that far.
 func (h head) page(after string, older bool, limit int) ([]string, bool) {
+	if older && after == "" {
+		return h.ids[:min(limit, len(h.ids))], len(h.ids) >= limit || h.whole()
+	}
 	// newer is the number of ids that are newer than after.
 	newer, found := slices.BinarySearchFunc(h.ids, after, func(id, after string) int {
 		if id == after {
@@ -34,9 +37,6 @@ func (h head) page(after string, older bool, limit int) ([]string, bool) {
 		from := newer
 		if found {
 			from++
-		}
-		if after == "" {
-			from = 0
 		}
 		ids := h.ids[from:]
 		return ids[:min(limit, len(ids))], len(ids) >= limit || h.whole()
