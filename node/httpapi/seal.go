@@ -104,7 +104,7 @@ func (p *Paging) openCursor(x *exchange) error {
 	return nil
 }
 
-// list is the reply of a list. Its cursors are readable until register seals them.
+// list is the reply of a list. Its cursors are readable until register completes it, which seals them.
 type list interface{ complete(x *exchange) }
 
 func (p *pageReply[T]) complete(x *exchange) { sealPage(x, &p.Body) }
