@@ -107,10 +107,8 @@ func (b *bench) wake(ctx context.Context, owner person) error {
 		var arrived time.Time
 		got := make(chan error, 1)
 		go func() {
-			jobs, err := to.LeaseJobs(ctx, "wake", client.LeaseJobs{Wait: 10})
-			if arrived = time.Now(); err == nil && len(jobs) == 0 {
-				err = errors.New("a waiting worker got no job")
-			}
+			var err error
+			arrived, err = awaitJob(ctx, to)
 			got <- err
 		}()
 		if err := loadgen.Pause(ctx, 20*time.Millisecond); err != nil { // until it waits
@@ -129,4 +127,18 @@ func (b *bench) wake(ctx context.Context, owner person) error {
 		Goal: "p99 < " + goalWake.String(), Met: s.P99 < goalWake, Note: fmt.Sprintf("max %s, %d of them", loadgen.Short(s.Max), s.Count),
 	})
 	return nil
+}
+
+// awaitJob returns when a job came. It completes the job, or the end of its lease would disturb a
+// later measurement.
+func awaitJob(ctx context.Context, c *client.Client) (arrived time.Time, err error) {
+	jobs, err := c.LeaseJobs(ctx, "wake", client.LeaseJobs{Wait: 10})
+	if arrived = time.Now(); err != nil {
+		return arrived, err
+	}
+	if len(jobs) == 0 {
+		return arrived, errors.New("a waiting worker got no job")
+	}
+	_, err = c.CompleteJob(ctx, jobs[0].ID, client.CompleteJob{Lease: jobs[0].Lease})
+	return arrived, err
 }
