@@ -16,7 +16,7 @@ import (
 // reading a change log. Tests in the package itself may also import its own floor; tests
 // in package x_test may import any floor.
 var floors = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/text"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/text", "services/crew"},
 	1: {"store", "services/pictures", "services/recordings", "services/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/storetest", "store/archive"},
 	3: {"store/replica", "store/depot", "store/blocks", "services/schema", "services/coherent", "services/scatter", "services/changefeed"},

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/p2p"
+	"grapevine/services/crew"
 )
 
 // warnInterval is the minimum time between two warnings that peers can cause.
@@ -39,7 +40,7 @@ type Host struct {
 
 	ctx    context.Context // ends when Close is called
 	cancel context.CancelFunc
-	wg     sync.WaitGroup // all goroutines and running handlers; see enter
+	wg     *crew.Crew // all goroutines and running handlers; see enter
 
 	mu       sync.RWMutex
 	closed   bool
@@ -69,6 +70,7 @@ func New(ctx context.Context, cfg Config) (*Host, error) {
 		cfg:        cfg,
 		log:        cfg.Log,
 		metrics:    newMetrics(cfg.Metrics),
+		wg:         crew.New(),
 		handlers:   map[string]p2p.Handler{},
 		remotes:    map[p2p.NodeID]*remote{},
 		inbound:    map[inboundKey]*inbound{},
@@ -129,9 +131,7 @@ func (h *Host) spawn(f func()) bool {
 	if !h.enter() {
 		return false
 	}
-	go func() {
-		defer h.wg.Done()
-		f()
-	}()
+	defer h.wg.Done()
+	h.wg.Run(h.ctx, f)
 	return true
 }

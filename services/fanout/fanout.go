@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/services/crew"
 	"grapevine/store"
 )
 
@@ -137,7 +138,7 @@ type Worker struct {
 	readerships *readerships
 	metrics     *metrics
 	slots       chan struct{} // one per partition worked on
-	lanes       *crew         // goroutines of lanes and of the review, which Run waits for
+	lanes       *crew.Crew    // goroutines of lanes and of the review, which Run waits for
 	unsaved     bool          // the cursor could not be saved last time
 	pace        pace
 
@@ -156,7 +157,7 @@ func New(cfg Config) *Worker {
 	w := &Worker{
 		cfg:         cfg,
 		slots:       make(chan struct{}, cfg.InFlight),
-		lanes:       newCrew(),
+		lanes:       crew.New(),
 		readerships: newReaderships(cfg),
 		backlog:     newBacklog(),
 		queues:      map[laneID]*lane{},
