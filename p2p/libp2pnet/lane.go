@@ -40,6 +40,8 @@ func (l *lane) call(ctx context.Context, request []byte) ([]byte, error) {
 	if !ok {
 		return nil, errStreamLost
 	}
+	l.out.calls.Add(1)
+	defer l.out.calls.Add(-1)
 	f := frame{kind: kindRequest, id: id, payload: request}
 	if deadline, ok := ctx.Deadline(); ok {
 		f.timeout = max(time.Until(deadline), time.Microsecond)

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"grapevine/p2p"
 )
@@ -22,9 +24,10 @@ var errStreamLost = errors.New("stream lost")
 
 // outbox queues frames for one stream. All frames that are queued during a write leave
 // together with the next one, so batches grow with load and a single frame leaves at
-// once.
+// once. While several calls are under way, their goroutines run before a batch is taken.
 type outbox struct {
 	traffic traffic
+	calls   atomic.Int32 // under way on the stream
 
 	mu      sync.Mutex
 	queued  []byte
@@ -108,6 +111,9 @@ func (o *outbox) drain(w io.Writer) error {
 		case <-o.filled:
 		case <-o.done:
 			return errStreamLost
+		}
+		if o.calls.Load() > 1 {
+			runtime.Gosched()
 		}
 		batch, frames := o.take()
 		if frames == 0 {

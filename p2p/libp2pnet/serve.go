@@ -143,6 +143,8 @@ func (in *inbound) startHandler(f frame) error {
 // answer runs the handler and queues its reply. The wait for space in the outbox ends
 // with the stream.
 func (in *inbound) answer(f frame) {
+	in.out.calls.Add(1)
+	defer in.out.calls.Add(-1)
 	ctx := in.host.ctx
 	if f.timeout > 0 {
 		var cancel context.CancelFunc
