@@ -77,7 +77,7 @@ func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Part
 			return // what it has comes later
 		}
 		for i, p := range chunk {
-			if answer.ready(p) && !s.partitions[p].missing(answer.vectors[i]).Empty() && s.catchUpWith(ctx, peer, p) != nil {
+			if answer.ready(p) && s.catchUpWith(ctx, peer, p, answer.vectors[i]) != nil {
 				return
 			}
 		}

@@ -5,12 +5,10 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"sync"
 	"time"
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/p2p"
 	"grapevine/store"
 )
 
@@ -159,68 +157,6 @@ func (s *Store) see(ctx context.Context, p store.Partition, needs *causal.Vector
 		}
 	}
 }
-
-// consult fetches everything that a majority of the owners, including this node, has
-// seen. A quorum read then reads locally, and has repaired what was missing. With everyone
-// set, it fetches what all reachable owners have seen, however few they are.
-func (s *Store) consult(ctx context.Context, p store.Partition, everyone bool) error {
-	set := s.placement.Load().sets[p]
-	// All are asked at once, so that one that hangs does not delay the others.
-	ctx, cancel := context.WithTimeout(ctx, readAttempt)
-	answers := make(chan error, len(set.owners))
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	defer cancel()
-	for _, peer := range set.owners {
-		asking.Go(func() { answers <- s.catchUpWith(ctx, peer, p) })
-	}
-	if everyone {
-		asking.Wait()
-		return nil
-	}
-	others := (len(set.owners) + 1) / 2
-	for asked := len(set.owners); others > 0; asked-- {
-		if asked < others {
-			return store.ErrUnavailable
-		}
-		if err := <-answers; err == nil {
-			others--
-		}
-	}
-	return nil
-}
-
-// catchUpWith fetches what a peer has seen of a partition. A peer that has not caught up
-// does not count as an owner and returns errNotServing.
-func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partition) error {
-	if !s.alive(peer) {
-		return p2p.ErrUnreachable
-	}
-	answer, err := s.exchangeVectors(ctx, peer, []store.Partition{p})
-	if err != nil {
-		return err
-	}
-	if !answer.ready(p) {
-		return errNotServing
-	}
-	for {
-		err := s.fetch(ctx, peer, p, answer.vectors[0])
-		if !errors.Is(err, errBusy) {
-			return err
-		}
-		applied := s.applied.wait()
-		select {
-		case <-applied:
-		case <-time.After(busyRetry):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-// busyRetry is how long a quorum read waits before it checks again whether another fetch
-// has ended.
-const busyRetry = 10 * time.Millisecond
 
 func (s *Store) getLocal(ks []store.Key) ([]crdt.Row, error) {
 	rows, room := make([]crdt.Row, len(ks)), make([]byte, 0, 64)

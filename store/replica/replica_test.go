@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -227,14 +229,71 @@ func TestAQuorumReadSeesWhatAnyMajorityHas(t *testing.T) {
 			ctx, _ := session(2, "")
 			k := key(i*3000, "k")
 			c.write(ctx, id(0), put(k, "v"))
-			quorum := store.WithRequest(context.Background(), &store.Request{Consistency: store.Quorum})
 			for n := range 3 {
-				if got := c.value(quorum, id(n), k); got != "v" {
+				if got := c.value(quorum(), id(n), k); got != "v" {
 					t.Fatalf("write %d: quorum read on node %d gives %q", i, n, got)
 				}
 			}
 		}
 	})
+}
+
+// TestQuorumReadsShareExchangesButNoneThatHasBegun reads at a node that is sent no write, and
+// whose exchanges with the others are always under way.
+func TestQuorumReadsShareExchangesButNoneThatHasBegun(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		const clients, each = 100, 5
+		far := simnet.Conditions{MinDelay: 40 * time.Millisecond, MaxDelay: 40 * time.Millisecond, Loss: 1}
+		c.net.SetLink(id(0), id(2), far)
+		c.net.SetLink(id(1), id(2), far)
+		var exchanges atomic.Int64
+		count := func(from, to p2p.NodeID, protocol string) {
+			if from == id(2) && to == id(0) && protocol == "replica/vecs" {
+				exchanges.Add(1)
+			}
+		}
+		c.calling.Store(&count)
+		var all sync.WaitGroup
+		for client := range clients {
+			all.Go(func() {
+				time.Sleep(time.Duration(client) * time.Millisecond)
+				for i := range each {
+					k := key(client*650, fmt.Sprint(i))
+					c.write(context.Background(), id(0), put(k, "v"))
+					if got := c.value(quorum(), id(2), k); got != "v" {
+						t.Errorf("client %d, write %d: read %q", client, i, got)
+					}
+				}
+			})
+		}
+		all.Wait()
+		if n := exchanges.Load(); n > clients*each/2 {
+			t.Errorf("%d exchanges for %d reads", n, clients*each)
+		}
+	})
+}
+
+func TestAQuorumReadDoesNotWaitForAnEarlierExchangeWithFarOwners(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		const way = 100 * time.Millisecond
+		c.net.SetAll(simnet.Conditions{MinDelay: way, MaxDelay: way})
+		var all sync.WaitGroup
+		for i := range 20 {
+			all.Go(func() {
+				time.Sleep(time.Duration(i) * way / 7)
+				began := time.Now()
+				_, err := c.on(id(0)).Get(quorum(), key(i*3000, "k"))
+				if took := time.Since(began); !errors.Is(err, store.ErrNotFound) || took > 2*way+5*time.Millisecond {
+					t.Errorf("read %d: %v after %v", i, err, took)
+				}
+			})
+		}
+		all.Wait()
+	})
+}
+
+func quorum() context.Context {
+	return store.WithRequest(context.Background(), &store.Request{Consistency: store.Quorum})
 }
 
 // TestAReadFromEveryoneSeesWhatOneOwnerHas although the write is acknowledged by no other.

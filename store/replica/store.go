@@ -15,6 +15,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
+	"grapevine/services/crew"
 	"grapevine/store"
 	"grapevine/store/ring"
 )
@@ -114,6 +115,7 @@ type Store struct {
 	publishing chan *delivery
 	acks       acks
 	couriers   couriers
+	inquiries  inquiries
 	topics     *topics
 	ringGossip p2p.Topic
 	doubts     doubts
@@ -135,7 +137,7 @@ type Store struct {
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	done   sync.WaitGroup
+	done   *crew.Crew
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and
@@ -147,8 +149,8 @@ func Open(cfg Config) (*Store, error) {
 		known: make(chan struct{}), adopting: make(chan struct{}, 1), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
 		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
-		seldom: rate.Sometimes{Interval: laterInterval},
-		kicks:  make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
+		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
+		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})}, done: crew.New(),
 	}
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

@@ -1,0 +1,157 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+// consult fetches everything that a majority of the owners, including this node, has
+// seen. A quorum read then reads locally, and has repaired what was missing. With everyone
+// set, it fetches what all reachable owners have seen, however few they are.
+func (s *Store) consult(ctx context.Context, p store.Partition, everyone bool) error {
+	owners := s.placement.Load().sets[p].owners
+	ctx, cancel := context.WithTimeout(ctx, readAttempt)
+	var fetching sync.WaitGroup
+	defer fetching.Wait()
+	defer cancel()
+	reports := make(chan report, len(owners)) // one of each at a time
+	for _, peer := range owners {             // all at once, so that one that hangs delays no other
+		s.inquire(peer, inquiry{p, reports})
+	}
+	needed := (len(owners) + 1) / 2
+	for open := len(owners); everyone && open > 0 || !everyone && needed > 0 && needed <= open; {
+		select {
+		case r := <-reports:
+			if r.has != nil && !s.partitions[p].missing(r.has).Empty() {
+				fetching.Go(func() { reports <- report{err: s.catchUpWith(ctx, r.peer, p, r.has)} })
+			} else if open--; r.err == nil {
+				needed--
+			}
+		case <-ctx.Done():
+			open = 0
+		case <-s.ctx.Done():
+			return store.ErrEngineClosed
+		}
+	}
+	if needed > 0 && !everyone {
+		return store.ErrUnavailable
+	}
+	return nil
+}
+
+// busyRetry is how long a quorum read waits before it checks again whether another fetch
+// has ended.
+const busyRetry = 10 * time.Millisecond
+
+// catchUpWith fetches what a peer has of a partition.
+func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partition, theirs *causal.Vector) error {
+	for {
+		err := s.fetch(ctx, peer, p, theirs)
+		if !errors.Is(err, errBusy) {
+			return err
+		}
+		applied := s.applied.wait()
+		select {
+		case <-applied:
+		case <-time.After(busyRetry):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// inquiry is the question of a quorum read what a peer has of a partition.
+type inquiry struct {
+	partition store.Partition
+	reports   chan<- report // has room for the answer
+}
+
+// report answers an inquiry, or says how the fetch has ended that followed it.
+type report struct {
+	peer p2p.NodeID
+	has  *causal.Vector
+	err  error
+}
+
+// inquiries has those that wait for the next exchange of vectors. A peer is listed while
+// runInquiries runs for it.
+type inquiries struct {
+	mu      sync.Mutex
+	waiting map[p2p.NodeID][]inquiry
+}
+
+// inquire queues an inquiry. It never joins an exchange that has begun, whose answer could
+// lack a write that was acknowledged before the read.
+func (s *Store) inquire(peer p2p.NodeID, q inquiry) {
+	if !s.alive(peer) {
+		q.reports <- report{err: p2p.ErrUnreachable}
+	} else if s.inquiries.add(peer, q) {
+		s.spawn(func() { s.runInquiries(peer) })
+	}
+}
+
+func (is *inquiries) add(peer p2p.NodeID, q inquiry) (first bool) {
+	is.mu.Lock()
+	defer is.mu.Unlock()
+	waiting, listed := is.waiting[peer]
+	is.waiting[peer] = append(waiting, q)
+	return !listed
+}
+
+// take removes the inquiries for one exchange with a peer and, if there are none, the peer.
+func (is *inquiries) take(peer p2p.NodeID) (qs []inquiry) {
+	is.mu.Lock()
+	defer is.mu.Unlock()
+	waiting := is.waiting[peer]
+	n := min(len(waiting), vectorChunk)
+	if is.waiting[peer] = waiting[n:]; n == 0 {
+		delete(is.waiting, peer)
+	}
+	return waiting[:n]
+}
+
+// runInquiries asks a peer until no inquiry waits. Those that come during an exchange share the
+// next. If the peer is far away, or the exchange is lost, another goroutine relieves this one.
+func (s *Store) runInquiries(peer p2p.NodeID) {
+	for qs := s.inquiries.take(peer); len(qs) > 0; qs = s.inquiries.take(peer) {
+		patience := linger
+		if len(qs) == vectorChunk {
+			patience = 0 // more may wait already
+		}
+		relief := time.AfterFunc(patience, func() { s.spawn(func() { s.runInquiries(peer) }) })
+		if s.exchangeFor(peer, qs); !relief.Stop() {
+			return
+		}
+		runtime.Gosched() // those who are ready to run may have more
+	}
+}
+
+// exchangeFor answers inquiries. A peer that has not caught up with a partition does not count as
+// its owner.
+func (s *Store) exchangeFor(peer p2p.NodeID, qs []inquiry) {
+	ps := make([]store.Partition, len(qs))
+	for i, q := range qs {
+		ps[i] = q.partition
+	}
+	slices.Sort(ps)
+	ps = slices.Compact(ps)
+	ctx, cancel := context.WithTimeout(s.ctx, readAttempt)
+	defer cancel()
+	answer, err := s.exchangeVectors(ctx, peer, ps)
+	for _, q := range qs {
+		if err != nil || !answer.ready(q.partition) {
+			q.reports <- report{err: cmp.Or(err, errNotServing)}
+			continue
+		}
+		q.reports <- report{peer: peer, has: answer.vectors[slices.Index(ps, q.partition)]}
+	}
+}
