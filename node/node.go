@@ -148,7 +148,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.startFanout(metrics); err != nil {
 		return err
 	}
-	n.cached = cachesOf(accounts, relations, texts, timelines, n.fanout)
+	compressor, err := httpapi.NewCompressor()
+	if err != nil {
+		return fmt.Errorf("compression: %w", err)
+	}
+	n.cached = cachesOf(accounts, relations, texts, timelines, n.fanout, compressor)
 	if err := metrics.Register(n.cached); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
@@ -196,7 +200,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		ChangeKeys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)),
 		SealKey:    n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
 		Log: n.log, Metrics: metrics, MaxInFlight: n.cfg.MaxInFlight, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
-		TrustedProxies: n.cfg.Proxies(), Tracer: n.tracer,
+		TrustedProxies: n.cfg.Proxies(), Tracer: n.tracer, Compressor: compressor,
 	}
 	if err := n.followLogIns(); err != nil {
 		return err

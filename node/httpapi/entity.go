@@ -1,27 +1,13 @@
 package httpapi
 
 import (
-	"compress/gzip"
 	"encoding/hex"
 	"net/http"
 
-	"github.com/klauspost/compress/gzhttp"
 	"github.com/zeebo/xxh3"
 
 	"grapevine/node/console"
 )
-
-// compress returns a handler that compresses JSON and pages from 1 KiB, for clients that
-// accept it. An attacker who has others ask for a text of his own choice learns secrets from
-// the length of a compressed reply (BREACH). He cannot do that here: browsers do not add tokens
-// by themselves. Replies to POST, which may have secrets, are never compressed.
-func compress(h http.HandlerFunc) (http.HandlerFunc, error) {
-	wrap, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html"}), gzhttp.CompressionLevel(gzip.BestSpeed))
-	if err != nil {
-		return nil, err
-	}
-	return wrap(h), nil
-}
 
 // isTagged reports whether a reply gets an ETag: JSON that was asked for with GET. All of its
 // body comes with the first Write.
@@ -30,8 +16,8 @@ func (x *exchange) isTagged() bool {
 }
 
 // tag sends the header of a reply that has this body, or says that the client has it already.
-// Every node gives a body the same tag. It is weak, since proxies may compress.
-func (x *exchange) tag(body []byte) {
+// It returns what to send. Every node gives a body the same tag. It is weak, since proxies may compress.
+func (x *exchange) tag(body []byte) []byte {
 	x.held = false
 	sum := xxh3.Hash128(body).Bytes()
 	h, tag := x.Header(), `W/"`+hex.EncodeToString(sum[:])+`"`
@@ -41,6 +27,9 @@ func (x *exchange) tag(body []byte) {
 		x.status = http.StatusNotModified
 		h.Del("Content-Type")
 		h.Del("Content-Length")
+	} else {
+		body = x.api.Compressor.whole(x.r, h, tag, body)
 	}
 	x.ResponseWriter.WriteHeader(x.status)
+	return body
 }

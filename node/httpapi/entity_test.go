@@ -2,13 +2,19 @@ package httpapi
 
 import (
 	"compress/gzip"
+	"context"
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/klauspost/compress/gzhttp"
+
 	"grapevine/crdt/causal"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -58,6 +64,63 @@ func TestLongRepliesAreCompressedForThoseWhoAcceptIt(t *testing.T) {
 		}
 	}
 }
+
+type longPost struct{ Posts }
+
+func (longPost) EncodedOne(context.Context, social.Identity, string) (json.RawMessage, error) {
+	return social.JSON(social.Post{ID: postID, Text: strings.Repeat("a long post ", 200)})
+}
+
+func TestAReplyIsCompressedOnceForEachEncoding(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, func(c *Config) { c.Posts = longPost{c.Posts} })
+	plain := send(a, "GET", "/v1/posts/"+postID, "").Body.String()
+	for accepted, want := range map[string]string{"gzip": "gzip", "gzip, br, zstd": "zstd", "gzip;q=0": ""} {
+		for range 3 {
+			rec := send(a, "GET", "/v1/posts/"+postID, "", "Accept-Encoding", accepted)
+			h, length := rec.Header(), strconv.Itoa(rec.Body.Len())
+			if h.Get("Content-Encoding") != want || h.Get("Vary") != "Accept-Encoding" || want != "" && h.Get("Content-Length") != length || decoded(t, rec) != plain {
+				t.Errorf("%s: %v, %s bytes", accepted, h, length)
+			}
+		}
+	}
+	if f := a.Compressor.kept.Figures(); f.Misses != 3 || f.Hits != 6 {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestABodyThatWasMadeToHaveTheTagOfAnotherDoesNotGetIt(t *testing.T) {
+	t.Parallel()
+	a, _ := newAPI(t, nil)
+	r := httptest.NewRequest("GET", "/", nil)
+	r.Header.Set("Accept-Encoding", "gzip")
+	for _, body := range []string{strings.Repeat("secret", 200), strings.Repeat("forged", 200)} {
+		rec := httptest.NewRecorder()
+		rec.Body.Write(a.Compressor.whole(r, rec.Header(), "the same", []byte(body)))
+		if got := decoded(t, rec); got != body {
+			t.Errorf("got %.6s for %.6s", got, body)
+		}
+	}
+}
+
+// decoded returns the body of a reply as its client reads it.
+func decoded(t *testing.T, rec *httptest.ResponseRecorder) string {
+	t.Helper()
+	reply, err := gzhttp.Transport(recorded{rec}).RoundTrip(httptest.NewRequest("GET", "/", nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reply.Body.Close()
+	body, err := io.ReadAll(reply.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(body)
+}
+
+type recorded struct{ *httptest.ResponseRecorder }
+
+func (r recorded) RoundTrip(*http.Request) (*http.Response, error) { return r.Result(), nil }
 
 func TestTheTokensOfParallelRepliesAreSentTogether(t *testing.T) {
 	t.Parallel()

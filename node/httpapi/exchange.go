@@ -58,7 +58,7 @@ func viewer(ctx context.Context) social.Identity { return exchangeOf(ctx).who }
 
 // ServeHTTP handles a request, and compresses the reply if that makes it shorter.
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Method == http.MethodGet && !isLive(r.URL.Path) && !isContent(r.URL.Path) {
+	if mayCompress(r) {
 		a.compressed(w, r)
 		return
 	}
@@ -137,15 +137,18 @@ func (x *exchange) Write(b []byte) (int, error) {
 	if x.status == 0 {
 		x.WriteHeader(http.StatusOK)
 	}
+	sent := b
 	if x.held {
-		x.tag(b)
+		sent = x.tag(b)
 	}
 	if x.status == http.StatusNotModified {
 		return len(b), nil
 	}
-	n, err := writeJoined(x.ResponseWriter, x.r, b)
-	x.written += int64(n)
-	return n, err
+	if _, err := writeJoined(x.ResponseWriter, x.r, sent); err != nil {
+		return 0, err
+	}
+	x.written += int64(len(b))
+	return len(b), nil
 }
 
 // Unwrap gives http.ResponseController access to the connection.

@@ -360,10 +360,14 @@ func unsealed() bool { return true }
 func newAPI(t testing.TB, change func(*Config)) (*api, *world) {
 	t.Helper()
 	w := &world{ready: true}
+	compressor, err := NewCompressor()
+	if err != nil {
+		t.Fatal(err)
+	}
 	c := Config{
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Conversations: fakeConversations{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
-		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, OperatorToken: opToken, Mixed: unsealed, Log: slog.New(slog.DiscardHandler),
+		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, OperatorToken: opToken, Mixed: unsealed, Log: slog.New(slog.DiscardHandler), Compressor: compressor,
 	}
 	if change != nil {
 		change(&c)

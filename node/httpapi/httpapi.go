@@ -29,7 +29,7 @@ import (
 
 //go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent -update .
 
-// Config configures the API. The services, from Users to Inspector, and OperatorToken are required.
+// Config configures the API. The services, from Users to Inspector, Compressor and OperatorToken are required.
 type Config struct {
 	Users         Users
 	Graph         Graph
@@ -57,6 +57,7 @@ type Config struct {
 	Cluster       Cluster
 	Backups       Backups
 	Inspector     Inspector
+	Compressor    *Compressor
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
 	// OperatorToken authorizes operations on the cluster.
@@ -137,9 +138,7 @@ func New(c Config) (http.Handler, error) {
 	a.huma = humago.New(a.mux, a.humaConfig())
 	a.routes()
 	a.openapi = sync.OnceValues(a.document)
-	if a.compressed, err = compress(a.serve); err != nil {
-		return nil, fmt.Errorf("httpapi: %w", err)
-	}
+	a.compressed = a.Compressor.wrap(http.HandlerFunc(a.serve))
 	return a, nil
 }
 
