@@ -46,16 +46,17 @@ const Signs = "@#＠﹫＃﹟"
 // Hashtags follow UAX #31, section 6, with letters, marks, digits and _ of any script. An
 // @ or # within a link, an e-mail address or a word names nothing.
 func Entities(s string) []Entity {
-	if !HasSigns(s) && !mayLink(s) {
-		return nil
-	}
 	f := finder{text: s, before: ' '}
-	for _, l := range links(s, MaxEntities) {
-		f.scan(l.start)
-		f.add(Entity{Type: Link, URL: l.url}, l.start, l.end)
-		f.at, f.before = l.end, 'x'
+	if mayLink(s) {
+		for _, l := range links(s, MaxEntities) {
+			f.scan(l.start)
+			f.add(Entity{Type: Link, URL: l.url}, l.start, l.end)
+			f.at, f.before = l.end, 'x'
+		}
 	}
-	f.scan(len(s))
+	if HasSigns(s[f.at:]) {
+		f.scan(len(s))
+	}
 	return f.found
 }
 
@@ -132,6 +133,10 @@ type finder struct {
 // scan finds mentions and hashtags that begin before to.
 func (f *finder) scan(to int) {
 	for f.at < to {
+		if c := f.text[f.at]; c < utf8.RuneSelf && c != '@' && c != '#' { // as most are
+			f.at, f.before = f.at+1, rune(c)
+			continue
+		}
 		r, size := utf8.DecodeRuneInString(f.text[f.at:])
 		start, rest := f.at, f.text[f.at+size:to]
 		f.at += size
