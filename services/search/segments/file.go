@@ -223,9 +223,11 @@ func (m *merger) writeKey(key []byte, lists []list) {
 	start := m.offset
 	var n, last, beforeBlock uint32
 	for i := range lists {
-		for l := &lists[i]; l.next(); {
-			number := m.numbers[i][l.document]
+		l, numbers := &lists[i], m.numbers[i]
+		for n += l.n; l.next(); {
+			number := numbers[l.document]
 			if number == 0 {
+				n--
 				continue
 			}
 			if len(m.block) >= blockBytes {
@@ -233,7 +235,10 @@ func (m *merger) writeKey(key []byte, lists []list) {
 				beforeBlock = last
 			}
 			m.block = append(appendUvarint(m.block, number-last), l.occurrences...)
-			n, last = n+1, number
+			// If no document up to the end of the block is removed, the distances in it stay.
+			if last = number; numbers[l.last] == number+l.last-l.document && len(m.block)+len(l.block) < 2*blockBytes {
+				m.block, last, l.document = append(m.block, l.block...), numbers[l.last], l.last
+			}
 		}
 	}
 	if n == 0 {
