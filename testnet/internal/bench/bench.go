@@ -149,9 +149,9 @@ type part struct {
 
 func parts() []part {
 	return []part{
-		{"rates", (*bench).rates}, {"extremes", (*bench).extremes}, {"crowd", (*bench).crowd}, {"jobs", (*bench).jobs},
-		{"lag", (*bench).lag}, {"delivery", (*bench).delivery}, {"idleness", (*bench).idle}, {"flood", (*bench).flood},
-		{"failover", (*bench).failover},
+		{"rates", (*bench).rates}, {"extremes", (*bench).extremes}, {"crowd", (*bench).crowd}, {"apps", (*bench).apps},
+		{"jobs", (*bench).jobs}, {"lag", (*bench).lag}, {"delivery", (*bench).delivery}, {"idleness", (*bench).idle},
+		{"flood", (*bench).flood}, {"failover", (*bench).failover},
 	}
 }
 

@@ -98,3 +98,8 @@ func render(method, path, token string, body []byte) []byte {
 	b.Write(body)
 	return b.Bytes()
 }
+
+// withHeader adds a header to an encoded request.
+func withHeader(request []byte, name, value string) []byte {
+	return bytes.Replace(request, []byte("\r\n"), []byte("\r\n"+name+": "+value+"\r\n"), 1)
+}

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -221,5 +222,23 @@ func (b *bench) crowd(ctx context.Context) error {
 	b.report.add(Line{What: "  delivered to homes", Value: loadgen.Median(posts.sustained) * degree, Unit: "1/s",
 		Note: "until all were there"})
 	b.report.rates(homes, shown...)
+	return nil
+}
+
+// apps measures requests as careful apps send them, beside the plain ones.
+func (b *bench) apps(ctx context.Context) error {
+	keyed := b.posting(overMany("posts with an Idempotency-Key", b.Clients, b.addrs(), by(b.people, func(p person, n int) []byte {
+		return withHeader(writePost(p, n), "Idempotency-Key", rand.Text())
+	}), b.copied))
+	posts := b.posting(b.posts("posts without one", b.Clients, b.people))
+	packed := b.over("reads of home, with gzip", b.addrs(), by(b.people, func(p person, n int) []byte {
+		return withHeader(readHome(p, n), "Accept-Encoding", "gzip")
+	}), nil)
+	homes := b.over("reads of home, not compressed", b.addrs(), by(b.people, readHome), nil)
+	if err := b.interleave(ctx, keyed.series, posts.series, packed, homes); err != nil {
+		return err
+	}
+	b.report.rates(keyed.series, posts.series)
+	b.report.rates(packed, homes)
 	return nil
 }
