@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/klauspost/compress/gzhttp"
 
@@ -19,7 +20,7 @@ import (
 const keptBytes, longestKept = 4 << 20, 256 << 10
 
 // Compressor compresses JSON and pages from 1 KiB, for clients that accept it. That takes longer than
-// all else that a page of posts needs, so it keeps its results by their content.
+// all else that a page of posts needs, so it keeps what it is given a second time, by its content.
 //
 // An attacker who has others ask for a text of his own choice learns secrets from the length of a
 // compressed reply (BREACH). He cannot do that here: browsers do not add tokens by themselves.
@@ -28,6 +29,7 @@ type Compressor struct {
 	wrap func(http.Handler) http.HandlerFunc
 	kept *coherent.Cache[encoded]
 	seed maphash.Seed
+	seen [4096]atomic.Uint64 // the hashes of recent bodies: most never come again
 }
 
 // encoded is a body with its Content-Encoding.
@@ -40,7 +42,7 @@ type encoded struct {
 func NewCompressor() (*Compressor, error) {
 	wrap, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html"}), gzhttp.CompressionLevel(gzip.BestSpeed))
 	kept, other := coherent.New(keptBytes, func(key string, e encoded) uint32 { return uint32(len(key) + cap(e.body) + 128) })
-	return &Compressor{wrap, kept, maphash.MakeSeed()}, errors.Join(err, other)
+	return &Compressor{wrap: wrap, kept: kept, seed: maphash.MakeSeed()}, errors.Join(err, other)
 }
 
 // Caches returns its cache by name.
@@ -61,9 +63,13 @@ func (c *Compressor) whole(r *http.Request, h http.Header, tag string, body []by
 		return body
 	}
 	// Whoever knows the tag of somebody's reply could make another with it. Nobody knows the seed.
-	key := string(binary.BigEndian.AppendUint64(nil, maphash.Bytes(c.seed, body))) + tag + accepted
+	hash := maphash.Bytes(c.seed, body)
+	key := string(binary.BigEndian.AppendUint64(nil, hash)) + tag + accepted
 	e, ok := c.kept.Get(key)
 	if !ok {
+		if c.seen[hash%uint64(len(c.seen))].Swap(hash) != hash {
+			return body
+		}
 		e = c.encode(r, body)
 		c.kept.Put(key, e, 0) // nothing is ever dropped
 	}

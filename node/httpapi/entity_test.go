@@ -71,10 +71,13 @@ func (longPost) EncodedOne(context.Context, social.Identity, string) (json.RawMe
 	return social.JSON(social.Post{ID: postID, Text: strings.Repeat("a long post ", 200)})
 }
 
-func TestAReplyIsCompressedOnceForEachEncoding(t *testing.T) {
+func TestAReplyThatComesAgainIsKeptInEachEncoding(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) { c.Posts = longPost{c.Posts} })
 	plain := send(a, "GET", "/v1/posts/"+postID, "").Body.String()
+	if first := send(a, "GET", "/v1/posts/"+postID, "", "Accept-Encoding", "gzip"); first.Header().Get("Content-Encoding") != "gzip" || a.Compressor.kept.Figures().Entries > 0 {
+		t.Errorf("the first time: %v, %+v", first.Header(), a.Compressor.kept.Figures())
+	}
 	for accepted, want := range map[string]string{"gzip": "gzip", "gzip, br, zstd": "zstd", "gzip;q=0": ""} {
 		for range 3 {
 			rec := send(a, "GET", "/v1/posts/"+postID, "", "Accept-Encoding", accepted)
@@ -84,7 +87,7 @@ func TestAReplyIsCompressedOnceForEachEncoding(t *testing.T) {
 			}
 		}
 	}
-	if f := a.Compressor.kept.Figures(); f.Misses != 3 || f.Hits != 6 {
+	if f := a.Compressor.kept.Figures(); f.Entries != 3 || f.Hits != 6 {
 		t.Errorf("%+v", f)
 	}
 }
@@ -94,7 +97,8 @@ func TestABodyThatWasMadeToHaveTheTagOfAnotherDoesNotGetIt(t *testing.T) {
 	a, _ := newAPI(t, nil)
 	r := httptest.NewRequest("GET", "/", nil)
 	r.Header.Set("Accept-Encoding", "gzip")
-	for _, body := range []string{strings.Repeat("secret", 200), strings.Repeat("forged", 200)} {
+	secret, forged := strings.Repeat("secret", 200), strings.Repeat("forged", 200)
+	for _, body := range []string{secret, secret, forged, forged} {
 		rec := httptest.NewRecorder()
 		rec.Body.Write(a.Compressor.whole(r, rec.Header(), "the same", []byte(body)))
 		if got := decoded(t, rec); got != body {
