@@ -154,3 +154,33 @@ func (s *simulation) departAcrossACut(lone int) {
 	s.nothingRemains(ada, append(made, late...), spared...)
 	s.converge()
 }
+
+// Around a restart, one node may deliver a post while another removes its author.
+func TestWhatIsStillOnItsWayGoesWithItsAccount(t *testing.T) {
+	for seed := range uint64(8) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			rough := lan
+			rough.Seed, rough.Loss, rough.MaxDelay = seed, 0.05, 50*time.Millisecond
+			simulate(t, 3, rough, func(s *simulation) {
+				s.signUp(1, "bob")
+				var leaving []*account
+				for i := range 9 {
+					leaving = append(leaving, s.signUp(i%3, fmt.Sprint("ada", i)))
+				}
+				s.converge()
+				s.crash(2)
+				time.Sleep(2 * time.Second)
+				s.start(2)
+				for i, ada := range leaving {
+					s.publish(i%2, ada, "for @bob alone", "", social.Direct)
+					time.Sleep(time.Duration(3*i*i) * time.Millisecond)
+					s.expect(http.StatusNoContent, i/2%2, ada, "DELETE", "/v1/users/me", nil, nil)
+				}
+				for _, ada := range leaving {
+					s.nothingRemains(ada, nil)
+				}
+			})
+		})
+	}
+}

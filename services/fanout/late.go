@@ -94,6 +94,12 @@ func actorOf(k store.Key, row crdt.Row) (string, error) {
 	case kind.NamesActor():
 		cause, err := schema.DecodeCause(row)
 		return cause.By, err
+	case k.Family == schema.FamilyDirect:
+		direct, err := schema.DecodeDirect(row)
+		return direct.By, err
+	case k.Family == schema.FamilyNotification:
+		told, err := schema.DecodeTold(row)
+		return told.Actor, err
 	}
 	return "", nil
 }

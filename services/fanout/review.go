@@ -42,10 +42,11 @@ func (p pair) becomes(source crdt.Row) store.Mutation {
 	return present(p.mirror, source.Exists())
 }
 
-// look is a pair of rows to compare, since one of them changed here.
+// look is a row that changed here: one of a pair to compare or, without a pair, one that may
+// name a deleted account.
 type look struct {
 	pair
-	changed store.Key // one of the two
+	changed store.Key
 	seq     uint64
 	seen    store.Seen
 	came    time.Time
@@ -77,7 +78,7 @@ func newReview(ctx context.Context, w *Worker) (*review, error) {
 func (r *review) run(ctx context.Context) {
 	appended, stop := r.worker.cfg.Log.Appended()
 	defer stop()
-	pressing, stopPressing := r.worker.cfg.Log.Appended(paired()...)
+	pressing, stopPressing := r.worker.cfg.Log.Appended(reviewed()...)
 	defer stopPressing()
 	for ctx.Err() == nil {
 		if !r.more && len(r.looks) == 0 && r.cursor() == r.saved {
@@ -108,10 +109,10 @@ func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan s
 	}
 }
 
-// paired returns the families of acts and their mirrors.
-func paired() (families []store.Family) {
+// reviewed returns the families of acts and their mirrors, and those that name who acted.
+func reviewed() (families []store.Family) {
 	for f := range schema.Kinds() {
-		if _, ok := pairOf(store.Key{Family: f}); ok {
+		if _, ok := pairOf(store.Key{Family: f}); ok || namesActor(f) {
 			families = append(families, f)
 		}
 	}
@@ -135,7 +136,7 @@ func (r *review) read(ctx context.Context) {
 	}
 }
 
-// note queues the pairs that a change touches. It skips rows of a snapshot, which the
+// note queues the looks that a change calls for. It skips rows of a snapshot, which the
 // sender has reviewed, and hints, which their owners will review.
 func (r *review) note(c store.Change) {
 	r.after = c.Seq
@@ -144,7 +145,7 @@ func (r *review) note(c store.Change) {
 	}
 	for _, k := range c.Keys {
 		p, ok := pairOf(k)
-		if !ok {
+		if !ok && !namesActor(k.Family) {
 			continue
 		}
 		now, wait := time.Now(), r.worker.cfg.TakeOver
@@ -156,26 +157,26 @@ func (r *review) note(c store.Change) {
 	}
 }
 
-// look compares the pairs that are due. Those that cannot be read now are postponed.
+// look mends the rows that are due.
 func (r *review) look(ctx context.Context) {
-	var ready []look
+	var pairs, singles []look
 	now := time.Now()
 	r.looks = slices.DeleteFunc(r.looks, func(l look) bool {
-		if now.Before(l.due) || r.worker.cfg.Lags(l.seen.Partition) || !r.seenTo(l) {
+		switch {
+		case now.Before(l.due) || r.worker.cfg.Lags(l.seen.Partition) || !r.seenTo(l):
 			return false
+		case l.pair == pair{}:
+			singles = append(singles, l)
+		default:
+			pairs = append(pairs, l)
 		}
-		ready = append(ready, l)
 		return true
 	})
 	if len(r.looks) == 0 {
 		r.looks = nil // a burst may have made it long
 	}
-	for chunk := range slices.Chunk(ready, reviewChunk) {
-		for _, l := range r.mend(ctx, chunk) {
-			l.due = time.Now().Add(patience * r.worker.cfg.TakeOver)
-			r.looks = append(r.looks, l)
-		}
-	}
+	r.mend(ctx, pairs, r.unlike)
+	r.mend(ctx, singles, r.strays)
 }
 
 // seenTo reports whether the worker is done with the change that caused a look.
@@ -185,25 +186,36 @@ func (r *review) seenTo(l look) bool {
 	return l.seq <= r.worker.backlog.read && r.worker.backlog.bySeen[l.seen] == nil
 }
 
-// mend makes mirrors match their sources, as read from a majority, and returns the looks
-// to repeat.
-func (r *review) mend(ctx context.Context, looks []look) (again []look) {
-	unlike, _, unread := r.compare(ctx, looks)
-	unlike, ms, unsure := r.compare(schema.Majority(ctx), unlike)
-	again = append(unread, unsure...)
-	if len(ms) == 0 {
-		return again
+// check returns the looks whose rows are wrong, the mutations that repair them, and the looks
+// that could not be read.
+type check func(context.Context, []look) (wrong []look, ms []store.Mutation, unread []look)
+
+// mend repairs what a check finds. Rows that cannot be read or written now are postponed.
+func (r *review) mend(ctx context.Context, looks []look, find check) {
+	for chunk := range slices.Chunk(looks, reviewChunk) {
+		wrong, ms, again := find(ctx, chunk)
+		if err := r.worker.out.send(ctx, ms); err != nil {
+			r.worker.cfg.Logger.Debug("rows will be mended later", "rows", len(ms), "err", err)
+			again = append(again, wrong...)
+		} else {
+			r.worker.metrics.mended.Add(float64(len(ms)))
+		}
+		for _, l := range again {
+			l.due = time.Now().Add(patience * r.worker.cfg.TakeOver)
+			r.looks = append(r.looks, l)
+		}
 	}
-	if err := r.worker.out.send(ctx, ms); err != nil {
-		r.worker.cfg.Logger.Debug("mirrors will be mended later", "mirrors", len(ms), "err", err)
-		return append(again, unlike...)
-	}
-	r.worker.metrics.mended.Add(float64(len(ms)))
-	return again
 }
 
-// compare returns the looks whose rows differ, the mutations that repair them, and the
-// looks that could not be read. Unreachable owners do not affect the pairs of others.
+// unlike is the check for mirrors that do not match their sources, as read from a majority.
+func (r *review) unlike(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
+	unlike, _, unread = r.compare(ctx, looks)
+	unlike, ms, unsure := r.compare(schema.Majority(ctx), unlike)
+	return unlike, ms, append(unread, unsure...)
+}
+
+// compare is the check for pairs whose rows differ. Unreachable owners do not affect the pairs
+// of others.
 func (r *review) compare(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
 	if len(looks) == 0 {
 		return nil, nil, nil

@@ -1,0 +1,73 @@
+package fanout
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"grapevine/services/schema"
+	"grapevine/store"
+)
+
+// One node may write a consequence of an act while another removes the account that acted. The
+// removal ends only the births that it knows, so the row strays on. A mirror is compared with its
+// source later. Other rows name the account only in their values; the review checks that instead.
+
+// namesActor reports whether the values of a family's rows name the account that acted.
+func namesActor(f store.Family) bool {
+	return schema.KindOf(f).NamesActor() || f == schema.FamilyDirect || f == schema.FamilyNotification
+}
+
+// strays is the check for rows that name a deleted account.
+func (r *review) strays(ctx context.Context, looks []look) (stray []look, ms []store.Mutation, unread []look) {
+	keys := make([]store.Key, len(looks))
+	for i, l := range looks {
+		keys[i] = l.changed
+	}
+	rows, err := r.worker.cfg.Rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, nil, looks
+	}
+	actors := make([]string, len(looks))
+	for i, row := range rows {
+		if row.Exists() {
+			actors[i], _ = actorOf(keys[i], row) // a malformed row names nobody
+		}
+	}
+	deleted := r.deleted(ctx, actors)
+	for i, l := range looks {
+		switch is, known := deleted[actors[i]]; {
+		case is:
+			stray = append(stray, l)
+			ms = append(ms, store.Mutation{Key: l.changed, Op: store.Remove, Ends: dots(rows[i].Births)})
+		case !known && actors[i] != "":
+			unread = append(unread, l)
+		}
+	}
+	return stray, ms, unread
+}
+
+// deleted returns, for those accounts that can be read, whether there is a record of their
+// deletion. That an account is missing proves nothing: it may be on its way.
+func (r *review) deleted(ctx context.Context, accounts []string) map[string]bool {
+	accounts = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(accounts))), func(id string) bool { return id == "" })
+	apart := map[store.Partition][]string{}
+	var keys []store.Key
+	for _, id := range accounts {
+		p := r.worker.cfg.PartitionOf(schema.User(id).Slot)
+		apart[p] = append(apart[p], id)
+		keys = append(keys, schema.Credential(id), schema.Departed(id))
+	}
+	deleted := map[string]bool{}
+	switch rows, err := r.worker.cfg.Rows.GetMany(ctx, keys); {
+	case err == nil:
+		for i, id := range accounts {
+			deleted[id] = schema.IsGone(rows[2*i]) || rows[2*i+1].Exists()
+		}
+	case len(apart) > 1: // unreachable owners do not affect the accounts of others
+		for _, some := range apart {
+			maps.Copy(deleted, r.deleted(ctx, some))
+		}
+	}
+	return deleted
+}

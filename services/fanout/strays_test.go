@@ -1,0 +1,118 @@
+package fanout_test
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"testing"
+
+	"grapevine/services/schema"
+	"grapevine/services/servicetest"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// bother has who write to bob in every way, and returns the rows that name who in their values
+// and were derived from that.
+func (w *world) bother(who, bob social.Identity) (naming []store.Entry) {
+	w.t.Helper()
+	bobs := w.post(bob, social.NewPost{Text: "hello"})
+	w.post(who, social.NewPost{Text: "for @bob", Visibility: social.Direct})
+	w.post(who, social.NewPost{Text: "an answer", ReplyTo: bobs, Visibility: social.Followers})
+	w.must(w.posts.Like(w.t.Context(), who, bobs))
+	w.rest()
+	var families []store.Family
+	for _, e := range w.entries(nil) {
+		if last, _ := e.Row.Last(); bytes.Contains(last.Value, []byte(who.User)) && !schema.KindOf(e.Key.Family).IsSource() {
+			naming, families = append(naming, e), append(families, e.Key.Family)
+		}
+	}
+	for _, f := range []store.Family{schema.FamilyMentioned, schema.FamilyReply, schema.FamilyUncounted, schema.FamilyDirect, schema.FamilyNotification} {
+		if !slices.Contains(families, f) {
+			w.t.Fatalf("no row of %s names the account", schema.KindOf(f).Name)
+		}
+	}
+	return naming
+}
+
+// stray writes rows again, as a node does whose writes the clean-up did not know.
+func (w *world) stray(rows []store.Entry) {
+	for _, e := range rows {
+		last, _ := e.Row.Last()
+		w.rows.Concurrently(e.Key, last.Value)
+	}
+}
+
+func (w *world) wantRows(what string, rows []store.Entry, exist bool) {
+	w.t.Helper()
+	for _, e := range rows {
+		w.wantRow(what, e.Key, exist)
+	}
+}
+
+func TestRowsThatNameADeletedAccountGoWheneverTheyCome(t *testing.T) {
+	for when, unfinished := range map[string]bool{"during the clean-up": true, "after it": false} {
+		t.Run(when, func(t *testing.T) {
+			inBubble(t, func(w *world) {
+				w.start(newLog(w), true, nil)
+				ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
+				anns, eves := w.bother(ann, bob), w.bother(eve, bob)
+				w.rows.Fail(func(keys []store.Key, write bool) error {
+					if unfinished && write && slices.Contains(keys, schema.Departed(ann.User)) {
+						return store.ErrUnavailable
+					}
+					return nil
+				})
+				w.must(w.users.Delete(t.Context(), ann, ann.User))
+				w.rest()
+				w.wantRow("the record of a finished clean-up", schema.Departed(ann.User), !unfinished)
+				w.stray(anns)
+				w.rest()
+				w.wantRows("of the deleted account", anns, false)
+				w.wantRows("of another", eves, true)
+			})
+		})
+	}
+}
+
+// A restore writes derived rows before the accounts that they name.
+func TestAnAccountThatIsMissingIsNotDeleted(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.start(newLog(w), true, nil)
+		bob := w.signUp("bob")
+		direct := schema.NewDirect(bob.User, w.post(bob, social.NewPost{Text: "x"}), "00VHNCZBXENPZA01M8GXV41JJJ", []string{bob.User})
+		w.write(direct)
+		w.rest()
+		w.wantRow("the direct post", direct.Key, true)
+	})
+}
+
+func TestAnAccountThatCannotBeReadHoldsUpNoOther(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.start(newLog(w), true, nil)
+		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
+		for i := 0; partitionOf(eve) == partitionOf(ann); i++ {
+			eve = w.signUp(fmt.Sprint("eve", i))
+		}
+		far, near := w.bother(ann, bob), w.bother(eve, bob)
+		w.must(w.users.Delete(t.Context(), ann, ann.User))
+		w.must(w.users.Delete(t.Context(), eve, eve.User))
+		w.rest()
+		w.rows.Fail(func(keys []store.Key, _ bool) error {
+			for _, k := range keys {
+				if k.Family == schema.FamilyCredential && servicetest.PartitionOf(k.Slot) == partitionOf(ann) {
+					return store.ErrUnavailable
+				}
+			}
+			return nil
+		})
+		far = slices.DeleteFunc(far, func(e store.Entry) bool { return e.Key.Family != schema.FamilyDirect })
+		w.stray(slices.Concat(far, near))
+		w.rest()
+		w.rows.Fail(nil)
+		w.wantRows("the near ones", near, false)
+		w.wantRows("the far ones", far, true)
+		w.rest()
+		w.wantRows("the far ones", far, false)
+	})
+}
