@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+	"time"
 
 	"grapevine/node/client"
 	"grapevine/node/config"
@@ -143,10 +144,16 @@ func followersRead(t *testing.T, l *life) {
 	})
 }
 
+// nextMillisecond lets one pass, since notifications of the same millisecond are in any order.
+func nextMillisecond() { time.Sleep(time.Millisecond) }
+
 func actsAreTold(t *testing.T, l *life) {
+	nextMillisecond()
 	done(t, l.as(l.bob).Like(t.Context(), l.post))
 	done(t, l.as(l.eve).Like(t.Context(), l.post))
+	nextMillisecond()
 	must[social.Post](t)(l.as(l.eve).Post(t.Context(), client.NewPost{Text: "hear, hear", ReplyTo: l.post}))
+	nextMillisecond()
 	must[social.Post](t)(l.as(l.bob).Post(t.Context(), client.NewPost{Text: "thanks, @ada"}))
 	want := []string{"mention of 1", "reply of 1", "like of 2", "follow of 2"}
 	l.everywhere(t, l.ada, "ada is told", func(c *client.Client) bool {

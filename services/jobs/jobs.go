@@ -110,7 +110,7 @@ func (s *Service) add(ctx context.Context, who social.Identity, in social.NewJob
 		slot, _ := social.SlotOf(who.User)
 		now := s.now(ctx, who)
 		j := schema.JobRecord{
-			ID: social.NewID(slot, now), Queue: in.Queue, Payload: in.Payload, Priority: in.Priority, MaxAttempts: in.MaxAttempts, Key: in.Key,
+			ID: social.OrderedID(slot, now), Queue: in.Queue, Payload: in.Payload, Priority: in.Priority, MaxAttempts: in.MaxAttempts, Key: in.Key,
 			JobStanding: schema.JobStanding{State: social.JobWaiting, At: dueAt(in.RunAt, now), Keyed: in.Key != ""},
 		}
 		write := store.Write{Serial: true, Mutations: []store.Mutation{

@@ -60,7 +60,7 @@ func (s *Service) Create(ctx context.Context, who social.Identity, in social.New
 		return social.List{}, err
 	}
 	slot, _ := social.SlotOf(who.User)
-	id := social.NewID(slot, s.cfg.Now())
+	id := social.OrderedID(slot, s.cfg.Now())
 	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "list", Key: in.Key}
 	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.List, error) {
 		return s.Get(ctx, who, id)

@@ -55,7 +55,7 @@ func (s *Service) compose(who social.Identity, n social.NewChannelMessage) (soci
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	return social.ChannelMessage{
-		ID: social.NewID(slot, now), Channel: channel, Author: who.User, Message: n.Message,
+		ID: social.OrderedID(slot, now), Channel: channel, Author: who.User, Message: n.Message,
 		CreatedAt: now.UTC().Truncate(time.Millisecond),
 	}, nil
 }

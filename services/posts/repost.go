@@ -26,7 +26,7 @@ func (s *Service) Repost(ctx context.Context, who social.Identity, id string) er
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	p := social.Post{
-		ID: social.NewID(slot, now), Author: who.User, Visibility: social.Public,
+		ID: social.OrderedID(slot, now), Author: who.User, Visibility: social.Public,
 		CreatedAt: now.UTC().Truncate(time.Millisecond), RepostOf: original.ID,
 	}
 	err = s.mark(ctx, append(creation(p, "").Mutations, store.Mutation{

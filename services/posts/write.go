@@ -161,7 +161,7 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n social.New
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
 	return social.Post{
-		ID: social.NewID(slot, now), Author: who.User, Text: n.Text, ReplyTo: n.ReplyTo, ReplyToAuthor: answered,
+		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: n.ReplyTo, ReplyToAuthor: answered,
 		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: readers,
 		Tags: text.TagsOf(found), Entities: found, Media: media,
 		ContentWarning: n.ContentWarning, Sensitive: n.Sensitive, Poll: n.Poll.Poll(), Quote: n.Quote,

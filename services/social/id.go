@@ -17,27 +17,39 @@ import (
 // the 16-bit slot of the ring that the thing lives on, so that any node routes
 // any id without a look-up.
 
-// NewID returns an id in a slot. A post has the slot of its author, a user a random one.
+// NewID returns an id in a slot, with 64 random bits. A post has the slot of its author, a user
+// a random one.
 func NewID(slot uint16, at time.Time) string {
-	var id ulid.ULID
-	if err := id.SetTime(ulid.Timestamp(at)); err != nil {
-		panic(err) // a wall clock beyond the year 10889
-	}
-	rand.Read(id[6:])
-	binary.BigEndian.PutUint16(id[6:], slot)
+	id := idAt(slot, at)
+	rand.Read(id[8:])
+	return id.String()
+}
+
+// OrderedID is NewID for what is listed in the order in which it was made. A client writes
+// several times in the millisecond of a ULID, so the first 10 of those bits are the microsecond.
+func OrderedID(slot uint16, at time.Time) string {
+	id := idAt(slot, at)
+	rand.Read(id[9:])
+	micro := at.Nanosecond() / 1000 % 1000
+	id[8], id[9] = byte(micro>>2), byte(micro<<6)|id[9]>>2
 	return id.String()
 }
 
 // DerivedID returns the id in a slot that is determined by a time and some texts.
 func DerivedID(slot uint16, at time.Time, of ...string) string {
-	var id ulid.ULID
+	id := idAt(slot, at)
+	sum := sha256.Sum256([]byte(strings.Join(of, "\x00")))
+	copy(id[8:], sum[:])
+	return id.String()
+}
+
+// idAt returns an id whose last 8 bytes are still to be filled.
+func idAt(slot uint16, at time.Time) (id ulid.ULID) {
 	if err := id.SetTime(ulid.Timestamp(at)); err != nil {
 		panic(err) // a wall clock beyond the year 10889
 	}
-	sum := sha256.Sum256([]byte(strings.Join(of, "\x00")))
 	binary.BigEndian.PutUint16(id[6:], slot)
-	copy(id[8:], sum[:])
-	return id.String()
+	return id
 }
 
 // RandomSlot returns a random slot, for a new user.

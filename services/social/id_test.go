@@ -34,6 +34,18 @@ func TestIDsSortByTimeWhateverTheirSlots(t *testing.T) {
 	}
 }
 
+func TestOrderedIDsOfASlotSortByTheMicrosecond(t *testing.T) {
+	t.Parallel()
+	var earlier string
+	for at, n := time.Now(), 0; n < 2000; at, n = at.Add(time.Microsecond), n+1 {
+		id := social.OrderedID(7, at)
+		if slot, _ := social.SlotOf(id); id <= earlier || slot != 7 || id == social.OrderedID(7, at) {
+			t.Fatalf("%s, of %s, is not an id of its own in slot 7 after %s", id, at, earlier)
+		}
+		earlier = id
+	}
+}
+
 func TestWhatIsSpelledOtherwiseIsNoID(t *testing.T) {
 	t.Parallel()
 	id := social.NewID(1, time.Now())

@@ -82,7 +82,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		return social.Webhook{}, social.Errorf(social.Conflict, "you have %d webhooks: delete one first", n)
 	}
 	slot, _ := social.SlotOf(who.User)
-	h.ID, h.Keys.Current = social.NewID(slot, s.cfg.Now()), newNonce()
+	h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce()
 	h.CreatedAt = social.TimeOf(h.ID)
 	write := store.Write{Serial: true, Mutations: []store.Mutation{
 		{Key: schema.Webhook(who.User, h.ID), Op: store.Put, Value: schema.EncodeWebhook(h)},
