@@ -184,3 +184,39 @@ func TestWhatIsStillOnItsWayGoesWithItsAccount(t *testing.T) {
 		})
 	}
 }
+
+// When a split heals, one node may list a reply while another withdraws it.
+func TestADeletedReplyIsNotCounted(t *testing.T) {
+	for seed := range uint64(8) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			rough := lan
+			rough.Seed, rough.Loss, rough.MaxDelay = seed, 0.05, 50*time.Millisecond
+			simulate(t, 3, rough, func(s *simulation) {
+				bob := s.signUp(1, "bob")
+				post := s.publish(1, bob, "hello", "", social.Public)
+				var people []*account
+				for i := range 9 {
+					people = append(people, s.signUp(i%3, fmt.Sprint("ada", i)))
+				}
+				s.converge()
+				s.net.Partition([]p2p.NodeID{s.nodes[2].id}, []p2p.NodeID{s.nodes[0].id, s.nodes[1].id})
+				time.Sleep(5 * time.Second)
+				time.AfterFunc(time.Second, s.net.Heal)
+				for i, ada := range people {
+					reply := s.publish(i%2, ada, "an answer", post, social.Public)
+					time.Sleep(time.Duration(3*i*i) * time.Millisecond)
+					s.expect(http.StatusNoContent, i/2%2, ada, "DELETE", "/v1/posts/"+reply, nil, nil)
+				}
+				s.converge()
+				s.eventually("no reply is counted", func() error {
+					var p social.Post
+					if s.expect(http.StatusOK, 0, bob, "GET", "/v1/posts/"+post, nil, &p); p.Counts.Replies != 0 {
+						return fmt.Errorf("%d replies", p.Counts.Replies)
+					}
+					return nil
+				})
+			})
+		})
+	}
+}

@@ -28,7 +28,7 @@ func newMetrics(r prometheus.Registerer, pending func() float64) *metrics {
 		errors:    counter("errors_total", "Attempts that failed and are made again."),
 		passed:    counter("passed_total", "Changes given up because they cannot be acted on; see the log."),
 		takenOver: counter("taken_over_total", "Changes of partitions that another node led when they came."),
-		mended:    counter("mended_total", "Mirrors of acts that differed from these when both were looked at once more, and were put or removed; and rows that still named a deleted account."),
+		mended:    counter("mended_total", "Derived rows that differed from their source or named a deleted account when they were looked at once more, and were put or removed."),
 		delay: factory.NewHistogram(prometheus.HistogramOpts{Namespace: "grapevine", Subsystem: "fanout", Name: "delay_seconds",
 			Help:    "Time from reading a change to the acknowledgement of its consequences.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}),

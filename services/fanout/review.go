@@ -34,6 +34,15 @@ func pairOf(k store.Key) (p pair, ok bool) {
 	return p, ok
 }
 
+// reviewedWith returns the pair in which a row is reviewed. For the entry of a reply or a
+// mention, the source is its post.
+func reviewedWith(k store.Key) (pair, bool) {
+	if schema.KindOf(k.Family).NamesActor() {
+		return pair{schema.Post(schema.Other(k)), k}, true
+	}
+	return pairOf(k)
+}
+
 // becomes returns the mutation that makes the mirror match the source.
 func (p pair) becomes(source crdt.Row) store.Mutation {
 	if notifies(p.mirror) {
@@ -109,10 +118,10 @@ func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan s
 	}
 }
 
-// reviewed returns the families of acts and their mirrors, and those that name who acted.
+// reviewed returns the families whose changes call for looks.
 func reviewed() (families []store.Family) {
 	for f := range schema.Kinds() {
-		if _, ok := pairOf(store.Key{Family: f}); ok || namesActor(f) {
+		if _, ok := reviewedWith(store.Key{Family: f}); ok || mayStray(f) {
 			families = append(families, f)
 		}
 	}
@@ -144,8 +153,8 @@ func (r *review) note(c store.Change) {
 		return
 	}
 	for _, k := range c.Keys {
-		p, ok := pairOf(k)
-		if !ok && !namesActor(k.Family) {
+		p, ok := reviewedWith(k)
+		if !ok && !mayStray(k.Family) {
 			continue
 		}
 		now, wait := time.Now(), r.worker.cfg.TakeOver
@@ -267,6 +276,9 @@ func (l look) ancient(source, mirror crdt.Row) bool {
 // is needed. A removal ends only the births that were read, since later ones come from
 // later acts.
 func (p pair) difference(source, mirror crdt.Row) (store.Mutation, bool) {
+	if p.source.Family == schema.FamilyPost && source.Exists() {
+		return store.Mutation{}, false // only its derivation knows where a post belongs
+	}
 	m := p.becomes(source)
 	if m.Op == store.Remove {
 		m.Ends = dots(mirror.Births)

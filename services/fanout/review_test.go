@@ -3,6 +3,7 @@ package fanout_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -112,6 +113,73 @@ func TestWhatFollowsFromAMirrorComesRightWithIt(t *testing.T) {
 		w.rest()
 		wantIDs(t, "home after the unfollow", w.home(ann), nil)
 		wantIDs(t, "told after the unfollow", w.rowsOf(schema.FamilyNotification, bob), nil)
+	})
+}
+
+func TestAReplyOrMentionThatOutlivedItsPostGoes(t *testing.T) {
+	inBubble(t, func(w *world) {
+		rows := &majorities{Store: w.rows}
+		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
+		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
+		post := w.post(bob, social.NewPost{Text: "x"})
+		answer := func() (id string, listing []store.Entry) {
+			id = w.post(ann, social.NewPost{Text: "@eve, look", ReplyTo: post, Visibility: social.Followers})
+			w.rest()
+			for _, k := range []store.Key{schema.Reply(post, id), schema.Uncounted(post, id), schema.Mentioned(eve.User, id)} {
+				row, err := w.rows.Get(t.Context(), k)
+				w.must(err)
+				listing = append(listing, store.Entry{Key: k, Row: row})
+			}
+			return id, listing
+		}
+		_, kept := answer()
+		id, deleted := answer()
+		w.must(w.posts.Delete(t.Context(), ann, id))
+		w.rest()
+		rows.away.Store(true)
+		w.stray(deleted)
+		w.rest()
+		w.wantRows("without a majority", deleted, true)
+		rows.away.Store(false)
+		w.rest()
+		w.wantRows("of the deleted post", deleted, false)
+		w.wantRows("of the other", kept, true)
+		if told := w.rowsOf(schema.FamilyNotification, eve); len(told) != 1 {
+			t.Errorf("eve is told of %d mentions, want 1", len(told))
+		}
+	})
+}
+
+func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.start(newLog(w), true, nil)
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		post := w.post(bob, social.NewPost{Text: "x"})
+		id := w.post(ann, social.NewPost{Text: "y", ReplyTo: post})
+		w.rest()
+		only := func(keys ...store.Key) []store.Entry {
+			return slices.DeleteFunc(w.entries(nil), func(e store.Entry) bool { return !slices.Contains(keys, e.Key) })
+		}
+		source, reply := only(schema.Post(id), schema.AuthorPost(ann.User, id)), only(schema.Reply(post, id))
+		for _, e := range source {
+			w.write(store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+		w.stray(reply)
+		w.rest()
+		w.wantRows("before the post", reply, false)
+		for _, e := range source {
+			birth, _ := e.Row.Last()
+			m := store.Mutation{Key: e.Key, Op: store.Put, Value: birth.Value}
+			for _, f := range e.Row.Fields {
+				m.Fields = append(m.Fields, store.FieldValue{ID: f.ID, Value: f.Value})
+			}
+			w.write(m)
+		}
+		w.rest()
+		w.wantRows("with it", reply, true)
+		if told := w.rowsOf(schema.FamilyNotification, bob); len(told) != 1 {
+			t.Errorf("bob is told of %d replies, want 1", len(told))
+		}
 	})
 }
 

@@ -10,12 +10,12 @@ import (
 )
 
 // One node may write a consequence of an act while another removes the account that acted. The
-// removal ends only the births that it knows, so the row strays on. A mirror is compared with its
-// source later. Other rows name the account only in their values; the review checks that instead.
+// removal ends only the births that it knows, so the row strays on. Most such rows are compared
+// with their source later. For the others, the review checks the account that they name.
 
-// namesActor reports whether the values of a family's rows name the account that acted.
-func namesActor(f store.Family) bool {
-	return schema.KindOf(f).NamesActor() || f == schema.FamilyDirect || f == schema.FamilyNotification
+// mayStray reports whether a family's rows name the account that acted, and are in no pair.
+func mayStray(f store.Family) bool {
+	return f == schema.FamilyDirect || f == schema.FamilyNotification
 }
 
 // strays is the check for rows that name a deleted account.
