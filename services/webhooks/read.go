@@ -141,8 +141,11 @@ func (w *Worker) note(p store.Partition, k store.Key, row, hook crdt.Row) {
 	due := d.Progress.Next
 	if h, unread := schema.DecodeWebhook(webhook, hook); unread == nil {
 		host = hostOf(h.URL)
-		if !h.Enabled {
+		switch rested := w.cfg.Now().Add(firstBackoff); {
+		case !h.Enabled:
 			due = time.Time{} // at once, so that the attempt buries it
+		case row.Time().Time().Before(h.Restored) && due.Before(rested):
+			due = rested // a block or mute that hides it may be in a piece that is restored beside this one
 		}
 	}
 	if err != nil {

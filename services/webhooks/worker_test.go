@@ -286,6 +286,28 @@ func TestWhatMayNotBeSeenIsNeitherSentNorKept(t *testing.T) {
 	})
 }
 
+func TestARestoredDeliveryWaitsForTheRowsThatMayHideIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+		h := w.create("https://one.example/", "*")
+		hidden := social.NewID(4711, time.Now())
+		w.tellOf(h, "mention", hidden)
+		shown := w.tell(h, "mention")
+		rest(time.Hour)
+		mark := store.FieldValue{ID: schema.FieldWebhookRestored, Value: schema.EncodeTime(time.Now())}
+		restored := store.Mutation{Key: schema.Webhook(w.who.User, h.ID), Op: store.Update, Fields: []store.FieldValue{mark}}
+		if _, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{restored}}); err != nil {
+			t.Fatal(err)
+		}
+		w.run(w.config(r))
+		rest(time.Second)
+		w.hide(hidden)
+		rest(time.Minute)
+		if got := r.ids(); len(got) != 1 || got[0] != shown {
+			t.Errorf("sent are %v, want only %s", got, shown)
+		}
+	})
+}
+
 func TestASlowReceiverDoesNotHoldUpOthers(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
 		slow := w.create("https://slow.example/hook", "*")
