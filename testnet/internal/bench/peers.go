@@ -15,7 +15,7 @@ import (
 var value = strings.Repeat("v", rowsPerPost*rowBytes)
 
 func (b *bench) startPeers(ctx context.Context) (err error) {
-	if b.etcd, err = peers.StartEtcd(ctx, b.Dir, len(b.Nodes), b.Clients); err != nil {
+	if b.etcd, err = peers.StartEtcd(ctx, b.Dir, len(b.Nodes)); err != nil {
 		return fmt.Errorf("etcd: %w", err)
 	}
 	if b.homes, err = peers.StartHomes(ctx, b.Clients); err != nil {

@@ -14,14 +14,15 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Etcd is a cluster of etcd with a connection for each client.
+// Etcd is a cluster of etcd. Clients share one connection to each member, as with etcd's own
+// client: a connection for each would cost it a fifth of its rate.
 type Etcd struct {
 	members []*server
-	clients []*grpc.ClientConn
+	conns   []*grpc.ClientConn // by member
 }
 
-// StartEtcd starts n members, and connects the clients to them in turn.
-func StartEtcd(ctx context.Context, dir string, n, clients int) (*Etcd, error) {
+// StartEtcd starts n members. Clients are spread over them.
+func StartEtcd(ctx context.Context, dir string, n int) (*Etcd, error) {
 	free, err := ports(2 * n)
 	if err != nil {
 		return nil, err
@@ -46,14 +47,14 @@ func StartEtcd(ctx context.Context, dir string, n, clients int) (*Etcd, error) {
 		}
 		e.members = append(e.members, m)
 	}
-	for i := range clients {
-		c, err := grpc.NewClient(fmt.Sprint("127.0.0.1:", free[i%n]), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	for i := range n {
+		c, err := grpc.NewClient(fmt.Sprint("127.0.0.1:", free[i]), grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
 			return nil, errors.Join(err, e.Close())
 		}
-		e.clients = append(e.clients, c)
+		e.conns = append(e.conns, c)
 	}
-	for i, m := range e.members[:min(n, clients)] {
+	for i, m := range e.members {
 		if err := m.await(ctx, func(ctx context.Context) error { return e.Put(ctx, i, 0, "ready") }); err != nil {
 			return nil, errors.Join(err, e.Close())
 		}
@@ -67,7 +68,7 @@ func (e *Etcd) Put(ctx context.Context, client, n int, value string) error {
 	request := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), fmt.Sprintf("posts/%05d/%012d", client, n))
 	request = protowire.AppendString(protowire.AppendTag(request, 2, protowire.BytesType), value)
 	var reply []byte
-	return e.clients[client].Invoke(ctx, "/etcdserverpb.KV/Put", request, &reply, grpc.ForceCodecV2(encoded{}))
+	return e.conns[client%len(e.conns)].Invoke(ctx, "/etcdserverpb.KV/Put", request, &reply, grpc.ForceCodecV2(encoded{}))
 }
 
 // encoded is the codec of messages that are encoded already. A program that has gossipsub
@@ -88,7 +89,7 @@ func (encoded) Unmarshal(data mem.BufferSlice, v any) error {
 // Close ends the cluster.
 func (e *Etcd) Close() error {
 	var errs []error
-	for _, c := range e.clients {
+	for _, c := range e.conns {
 		errs = append(errs, c.Close())
 	}
 	for _, m := range e.members {

@@ -13,7 +13,7 @@ func TestEtcdTakesThePutsOfAllClients(t *testing.T) {
 	if _, err := exec.LookPath("etcd"); err != nil {
 		t.Skip(err)
 	}
-	e, err := peers.StartEtcd(t.Context(), t.TempDir(), 3, 4)
+	e, err := peers.StartEtcd(t.Context(), t.TempDir(), 3)
 	if err != nil {
 		t.Fatal(err)
 	}
