@@ -310,6 +310,15 @@ func permanent(err error) bool {
 // errLags delays work until this node can read the rows that it depends on.
 var errLags = errors.New("this node has not caught up with the partition")
 
+// derivation returns a derivation that reads with a context.
+func (w *Worker) derivation(reads context.Context) *derivation {
+	return &derivation{
+		rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: reads,
+		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{},
+		readerships: w.readerships, operators: w.hooks.known,
+	}
+}
+
 // attempt writes the consequences of items once.
 func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	if w.cfg.Lags(items[0].seen.Partition) {
@@ -321,7 +330,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 		return ctx.Err()
 	}
 	defer func() { <-w.slots }()
-	d := &derivation{rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: ctx, since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{}, readerships: w.readerships, operators: w.hooks.known}
+	d := w.derivation(ctx)
 	var keys []store.Key
 	named := map[store.Key]struct{}{}
 	for _, it := range items {

@@ -187,7 +187,11 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 	if err != nil || !post.Exists() {
 		return err
 	}
-	if err := d.revise(ctx, id, post); err != nil {
+	ms, err := d.revise(id, post)
+	if err != nil {
+		return err
+	}
+	if err := d.add(ctx, ms...); err != nil {
 		return err
 	}
 	p, err := schema.DecodePost(id, post)
@@ -205,29 +209,29 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 	return d.hookPost(ctx, social.PostEdited, edit, p, append(links.Mentions, append(p.Mentions, p.Author, links.ReplyAuthor)...)...)
 }
 
-// revise makes the hashtags and mentions of an edited post match its current text. A
-// mention keeps the time of the post, or of the first edit that made it, so nobody is
-// notified twice about one post.
-func (d *derivation) revise(ctx context.Context, id string, row crdt.Row) error {
+// revise returns the mutations that make the hashtags and mentions of an edited post match its
+// current text. A mention keeps the time of the post, or of the first edit that made it, so
+// nobody is notified twice about one post.
+func (d *derivation) revise(id string, row crdt.Row) ([]store.Mutation, error) {
 	p, err := schema.DecodePost(id, row)
 	if err != nil || p.Visibility == social.Direct {
-		return err
+		return nil, err
 	}
 	listed, err := d.get(schema.AuthorPost(p.Author, id))
 	if err != nil || !listed.Exists() {
-		return err
+		return nil, err
 	}
 	links, err := schema.DecodeLinks(listed)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	ever, err := d.revisions(id)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	first, err := d.toldAt(id, listed, links)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, user := range links.Mentions {
 		ever.mentions[user] = first
@@ -250,10 +254,7 @@ func (d *derivation) revise(ctx context.Context, id string, row crdt.Row) error 
 			ms = append(ms, present(schema.Tagged(tag, id), slices.Contains(now, tag)))
 		}
 	}
-	if ms, err = d.lacking(ms); err != nil { // most edits change few of these rows
-		return err
-	}
-	return d.add(ctx, ms...)
+	return d.lacking(ms) // most edits change few of these rows
 }
 
 // current returns the links of a post's original text that its current text still has.

@@ -34,13 +34,14 @@ func pairOf(k store.Key) (p pair, ok bool) {
 	return p, ok
 }
 
-// reviewedWith returns the pair in which a row is reviewed. For the entry of a reply or a
+// reviewedWith returns the pair in which a row is reviewed, if any. For the entry of a reply or a
 // mention, the source is its post.
-func reviewedWith(k store.Key) (pair, bool) {
+func reviewedWith(k store.Key) pair {
 	if schema.KindOf(k.Family).NamesActor() {
-		return pair{schema.Post(schema.Other(k)), k}, true
+		return pair{schema.Post(schema.Other(k)), k}
 	}
-	return pairOf(k)
+	p, _ := pairOf(k)
+	return p
 }
 
 // becomes returns the mutation that makes the mirror match the source.
@@ -51,8 +52,8 @@ func (p pair) becomes(source crdt.Row) store.Mutation {
 	return present(p.mirror, source.Exists())
 }
 
-// look is a row that changed here: one of a pair to compare or, without a pair, one that may
-// name a deleted account.
+// look is a row that changed here: one of a pair to compare or, without a pair, an edit or a row
+// that may stray.
 type look struct {
 	pair
 	changed store.Key
@@ -87,7 +88,7 @@ func newReview(ctx context.Context, w *Worker) (*review, error) {
 func (r *review) run(ctx context.Context) {
 	appended, stop := r.worker.cfg.Log.Appended()
 	defer stop()
-	pressing, stopPressing := r.worker.cfg.Log.Appended(reviewed()...)
+	pressing, stopPressing := r.worker.cfg.Log.Appended(reviewed...)
 	defer stopPressing()
 	for ctx.Err() == nil {
 		if !r.more && len(r.looks) == 0 && r.cursor() == r.saved {
@@ -118,15 +119,15 @@ func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan s
 	}
 }
 
-// reviewed returns the families whose changes call for looks.
-func reviewed() (families []store.Family) {
-	for f := range schema.Kinds() {
-		if _, ok := reviewedWith(store.Key{Family: f}); ok || mayStray(f) {
+// reviewed has the families whose changes call for looks, ascending.
+var reviewed = func() (families []store.Family) {
+	for f, kind := range schema.Kinds() {
+		if _, paired := pairOf(store.Key{Family: f}); paired || kind.NamesActor() || mayStray(f) || f == schema.FamilyEdit {
 			families = append(families, f)
 		}
 	}
 	return families
-}
+}()
 
 // read reads changes until the end of the log, or until too many pairs wait.
 func (r *review) read(ctx context.Context) {
@@ -153,8 +154,7 @@ func (r *review) note(c store.Change) {
 		return
 	}
 	for _, k := range c.Keys {
-		p, ok := reviewedWith(k)
-		if !ok && !mayStray(k.Family) {
+		if _, ok := slices.BinarySearch(reviewed, k.Family); !ok {
 			continue
 		}
 		now, wait := time.Now(), r.worker.cfg.TakeOver
@@ -162,18 +162,20 @@ func (r *review) note(c store.Change) {
 			wait *= 2 // the leader usually repairs the pair first
 		}
 		seen := store.Seen{Partition: c.Partition, Dot: c.Dot}
-		r.looks = append(r.looks, look{pair: p, changed: k, seq: c.Seq, seen: seen, came: now, due: now.Add(wait)})
+		r.looks = append(r.looks, look{pair: reviewedWith(k), changed: k, seq: c.Seq, seen: seen, came: now, due: now.Add(wait)})
 	}
 }
 
 // look mends the rows that are due.
 func (r *review) look(ctx context.Context) {
-	var pairs, singles []look
+	var pairs, edits, singles []look
 	now := time.Now()
 	r.looks = slices.DeleteFunc(r.looks, func(l look) bool {
 		switch {
 		case now.Before(l.due) || r.worker.cfg.Lags(l.seen.Partition) || !r.seenTo(l):
 			return false
+		case l.changed.Family == schema.FamilyEdit:
+			edits = append(edits, l)
 		case l.pair == pair{}:
 			singles = append(singles, l)
 		default:
@@ -185,6 +187,7 @@ func (r *review) look(ctx context.Context) {
 		r.looks = nil // a burst may have made it long
 	}
 	r.mend(ctx, pairs, r.unlike)
+	r.mend(ctx, edits, r.outdated)
 	r.mend(ctx, singles, r.strays)
 }
 
@@ -221,6 +224,31 @@ func (r *review) unlike(ctx context.Context, looks []look) (unlike []look, ms []
 	unlike, _, unread = r.compare(ctx, looks)
 	unlike, ms, unsure := r.compare(schema.Majority(ctx), unlike)
 	return unlike, ms, append(unread, unsure...)
+}
+
+// outdated is the check for edited posts whose hashtags and mentions are not those of their text.
+func (r *review) outdated(ctx context.Context, looks []look) (outdated []look, ms []store.Mutation, unread []look) {
+	revise := func(reads context.Context, id string) ([]store.Mutation, error) {
+		d := r.worker.derivation(reads)
+		post, err := d.get(schema.Post(id))
+		if err != nil || !post.Exists() {
+			return nil, err
+		}
+		return d.revise(id, post)
+	}
+	for _, l := range looks {
+		id := schema.First(l.changed)
+		some, err := revise(ctx, id)
+		if len(some) > 0 {
+			some, err = revise(schema.Majority(ctx), id)
+		}
+		if len(some) > 0 {
+			outdated, ms = append(outdated, l), append(ms, some...)
+		} else if err != nil && !permanent(err) {
+			unread = append(unread, l)
+		}
+	}
+	return outdated, ms, unread
 }
 
 // compare is the check for pairs whose rows differ. Unreachable owners do not affect the pairs

@@ -183,6 +183,38 @@ func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
 	})
 }
 
+// After a split, what was derived from an edit that lost may arrive later than both edits.
+func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
+	inBubble(t, func(w *world) {
+		rows := &majorities{Store: w.rows}
+		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
+		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
+		id := w.post(ann, social.NewPost{Text: "#kept @bob"})
+		w.rest()
+		told := w.rowsOf(schema.FamilyNotification, bob)
+		for _, text := range []string{"#lost @eve", "#kept @bob, again"} {
+			_, err := w.posts.Edit(t.Context(), ann, id, text)
+			w.must(err)
+			synctest.Wait()
+		}
+		kept := []store.Key{schema.Tagged("kept", id), schema.Mentioned(bob.User, id)}
+		lost := []store.Key{schema.Tagged("lost", id), schema.Mentioned(eve.User, id)}
+		for i := range kept {
+			w.write(store.Mutation{Key: kept[i], Op: store.Remove})
+			w.rows.Concurrently(lost[i], nil)
+		}
+		for _, majority := range []bool{false, true} {
+			rows.away.Store(!majority)
+			w.rest()
+			for i := range kept {
+				w.wantRow(fmt.Sprint("with a majority: ", majority), kept[i], majority)
+				w.wantRow(fmt.Sprint("with a majority: ", majority), lost[i], !majority)
+			}
+		}
+		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), told)
+	})
+}
+
 // TestEveryOwnerLooks runs a node that leads nothing, while the leader announces
 // everything as done. Only this node can find a mirror that differs where the leader did
 // not see it.
