@@ -2,14 +2,17 @@ package fanout_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/fanout"
 	"grapevine/services/files"
 	"grapevine/services/jobs"
 	"grapevine/services/schema"
@@ -141,6 +144,41 @@ func TestARepostThatIsNotKnownYetKeepsWhatLeadsToIt(t *testing.T) {
 	if left := append(w.rows.Keys(schema.FamilyReposted), w.rows.Keys(schema.FamilyPost)...); len(left) != 1 || left[0] != schema.Post(post) {
 		t.Errorf("after the repost was taken back there are %v", left)
 	}
+}
+
+// outvoted is a store in which, at first, only one owner has the rows of posts.
+type outvoted struct {
+	*servicetest.Store
+	asked atomic.Bool // everyone was, and so the rows are here
+}
+
+func (o *outvoted) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+	if r := store.RequestOf(ctx); r != nil && r.Consistency == store.Everyone {
+		o.asked.Store(true)
+	}
+	if k.Family == schema.FamilyPost && !o.asked.Load() {
+		return crdt.Row{}, store.ErrNotFound
+	}
+	return o.Store.Get(ctx, k)
+}
+
+// When a split heals, what is done with a post of the smaller side may overtake the post.
+func TestWhatIsDoneWithAPostThatOnlyOneOwnerHasIsKept(t *testing.T) {
+	inBubble(t, func(w *world) {
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		post := w.post(ann, social.NewPost{Text: "hello"})
+		_, err := w.posts.Edit(t.Context(), ann, post, "hello again")
+		w.must(err)
+		w.must(w.posts.Like(t.Context(), bob, post))
+		w.post(bob, social.NewPost{Text: "an answer", ReplyTo: post})
+		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = &outvoted{Store: w.rows} })
+		w.rest()
+		for _, f := range []store.Family{schema.FamilyEdit, schema.FamilyLiked, schema.FamilyLike, schema.FamilyReply} {
+			if n := len(w.rows.Keys(f)); n != 1 {
+				t.Errorf("%d rows of %s, want 1", n, schema.KindOf(f).Name)
+			}
+		}
+	})
 }
 
 // TestNothingOutlivesItsAccount holds for every kind of row that is declared to end with

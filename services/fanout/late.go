@@ -2,6 +2,7 @@ package fanout
 
 import (
 	"context"
+	"errors"
 
 	"grapevine/crdt"
 	"grapevine/services/schema"
@@ -68,20 +69,27 @@ func (d *derivation) departed(user string) (bool, error) {
 	return row.Exists(), err
 }
 
-// gone reports whether a row is gone. If it is missing here, a majority has to confirm
-// that.
+// gone reports whether a row is gone: see held.
 func (d *derivation) gone(k store.Key) (bool, error) {
 	row, err := d.held(k)
 	return err == nil && !row.Exists(), err
 }
 
-// held returns a row as this node has it or, if it is missing here, as a majority has it.
+// held returns a row as this node has it or, if it is missing here, as other owners have it. A
+// majority must answer, and does not suffice: what the smaller side of a split has written may
+// reach it later than what was done with that.
 func (d *derivation) held(k store.Key) (crdt.Row, error) {
 	row, err := d.get(k)
 	if err != nil || row.Exists() {
 		return row, err
 	}
-	return d.surely(k)
+	if row, err = d.surely(k); err != nil || row.Exists() {
+		return row, err
+	}
+	if row, err = d.rows.Get(schema.Everyone(d.reads), k); errors.Is(err, store.ErrNotFound) {
+		return crdt.Row{}, nil
+	}
+	return row, err
 }
 
 // actorOf returns the account whose act a row records beside another account, a post or a
