@@ -48,3 +48,27 @@ func TestBlocksKnowWhichFilesUseThem(t *testing.T) {
 		}
 	})
 }
+
+// A leader with an earlier build is done with a deletion seconds before another owner takes over.
+func TestMediaGoWithAPostThatAnEarlierBuildDeleted(t *testing.T) {
+	inBubble(t, func(w *world) {
+		ann := w.signUp("ann")
+		post := w.post(ann, social.NewPost{Text: "listen"})
+		slot, _ := social.SlotOf(post)
+		s := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}})
+		sound, err := s.Create(w.t.Context(), social.NewID(slot, time.Now()), bytes.NewReader([]byte("hello")), 5)
+		w.must(err)
+		w.write(schema.UseMedia(schema.PostMedia(post, sound.ID))...)
+		w.start(newLog(w), false, nil)
+		time.Sleep(time.Minute)
+
+		w.write(store.Mutation{Key: schema.Post(post), Op: store.Remove}, store.Mutation{Key: schema.AuthorPost(ann.User, post), Op: store.Remove})
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		for _, f := range []store.Family{schema.FamilyPostMedia, schema.FamilyFile, schema.FamilyPiece, schema.FamilyBlockUse} {
+			if left := w.rows.Keys(f); len(left) > 0 {
+				t.Errorf("left of the post: %v", left)
+			}
+		}
+	})
+}
