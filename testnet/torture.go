@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,7 +36,7 @@ func tortureFlags(f *flag.FlagSet, o *options) {
 	f.BoolVar(&o.torture.netns, "netns", false, "give each node a network of its own: adds one-way cuts, loss, delay and a full disk")
 	f.Float64Var(&o.torture.rate, "rate", 60, "acts of users a second")
 	f.Var(&o.torture.without, "without", "leave out a `kind` of fault; may be repeated: "+strings.Join(torture.Kinds, ", "))
-	f.StringVar(&o.torture.keepDir, "keep", "", "run in `DIR` and keep data, logs and journal there")
+	f.StringVar(&o.torture.keepDir, "keep", "", "run in `DIR` and keep data, logs, journal and report there")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
 }
 
@@ -69,7 +71,7 @@ func (o *options) inDir(ctx context.Context, run func(dir, binary string) error)
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	if temporary {
-		fmt.Fprintf(o.stderr, "data, logs and journal are kept in %s\n", dir)
+		fmt.Fprintf(o.stderr, "data, logs, journal and report are kept in %s\n", dir)
 	}
 	return err
 }
@@ -145,19 +147,20 @@ func tortureApart(ctx context.Context, o *options) error {
 }
 
 func tortureIn(ctx context.Context, o *options, dir, binary string) error {
-	return conclude(o)(torture.Run(ctx, torture.Config{
+	return conclude(o, dir)(torture.Run(ctx, torture.Config{
 		Seed: o.seed, Nodes: o.nodes, For: o.torture.evil, Without: o.torture.without, Rate: o.torture.rate,
 		Dir: dir, Binary: binary, Lab: o.torture.netns, Out: o.stdout,
 	}))
 }
 
-// conclude prints the report of a run, if there is one, and returns its verdict.
-func conclude(o *options) func(*torture.Report, error) error {
+// conclude prints the report of a run, if there is one, keeps it in dir, and returns its verdict.
+func conclude(o *options, dir string) func(*torture.Report, error) error {
 	return func(report *torture.Report, err error) error {
 		if report == nil {
 			return err
 		}
-		err = errors.Join(err, report.Print(o.stdout))
+		var text bytes.Buffer
+		err = errors.Join(err, report.Print(io.MultiWriter(&text, o.stdout)), os.WriteFile(filepath.Join(dir, "report.txt"), text.Bytes(), 0o600))
 		if !report.OK() {
 			err = errors.Join(err, errBroken)
 		}

@@ -28,7 +28,7 @@ func upgradeFlags(f *flag.FlagSet, o *options) {
 	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load goes on with each mix of builds")
 	f.Float64Var(&o.torture.rate, "rate", 60, "acts of users a second")
 	f.Uint64Var(&o.seed, "seed", 1, "draws what users do")
-	f.StringVar(&o.torture.keepDir, "keep", "", "run in `DIR` and keep data, logs and journal there")
+	f.StringVar(&o.torture.keepDir, "keep", "", "run in `DIR` and keep data, logs, journal and report there")
 	f.StringVar(&o.bin, "bin", "", "run this `program` as the later one instead of building it")
 }
 
@@ -48,7 +48,7 @@ func upgradeIn(ctx context.Context, o *options, dir, to string) error {
 		return err
 	}
 	fmt.Fprintf(o.stdout, "from %s to %s\n", commit, to)
-	return conclude(o)(torture.Upgrade(ctx, torture.UpgradeConfig{
+	return conclude(o, dir)(torture.Upgrade(ctx, torture.UpgradeConfig{
 		Config: torture.Config{Seed: o.seed, Nodes: o.nodes, Rate: o.torture.rate, Dir: dir, Binary: from, Out: o.stdout},
 		To:     to, Between: o.upgrade.between,
 	}))

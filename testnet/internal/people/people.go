@@ -111,7 +111,7 @@ func (c *Crowd) Post(ctx context.Context, via *loadgen.Nodes, p *Person, text st
 func (c *Crowd) PostSound(ctx context.Context, via *loadgen.Nodes, p *Person, text string) {
 	c.post(ctx, via, p, text, func(ctx context.Context, at *client.Client) (made social.Post, copies int, err error) {
 		var reply client.Reply
-		sound, err := at.Upload(client.Capture(ctx, &reply), bytes.NewReader(soundOf(text)), text)
+		sound, err := at.Upload(client.Capture(ctx, &reply), bytes.NewReader(SoundOf(text)), text)
 		if err == nil {
 			made, err = at.Post(ctx, client.NewPost{Text: text, Media: []string{sound.ID}})
 		}

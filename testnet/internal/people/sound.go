@@ -11,8 +11,8 @@ import (
 	"grapevine/services/social"
 )
 
-// soundOf returns a sound that is kept as it is, of 60 KB and other bytes for each text.
-func soundOf(text string) []byte {
+// SoundOf returns a sound that is kept as it is, of 60 KB and other bytes for each text.
+func SoundOf(text string) []byte {
 	return append([]byte("ID3\x04\x00\x00\x00\x00\x00\x00"), bytes.Repeat([]byte(text+"\n"), 60_000/(len(text)+1))...)
 }
 
@@ -27,7 +27,7 @@ func listen(ctx context.Context, at *client.Client, post social.Post) (wrong str
 			return fmt.Sprintf("the sound %s is not there", m.ID), nil
 		case err != nil:
 			return "", err
-		case !bytes.Equal(got.Bytes(), soundOf(m.Description)):
+		case !bytes.Equal(got.Bytes(), SoundOf(m.Description)):
 			return fmt.Sprintf("the sound %s has other content, of %d bytes", m.ID, got.Len()), nil
 		}
 	}

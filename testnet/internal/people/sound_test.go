@@ -11,7 +11,7 @@ import (
 
 func TestALostOrChangedSoundIsNoticed(t *testing.T) {
 	t.Parallel()
-	served := map[string][]byte{"/whole": soundOf("a song"), "/changed": soundOf("another")}
+	served := map[string][]byte{"/whole": SoundOf("a song"), "/changed": SoundOf("another")}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if served[r.URL.Path] == nil {
 			w.WriteHeader(http.StatusNotFound)

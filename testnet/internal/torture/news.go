@@ -1,10 +1,12 @@
 package torture
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -40,12 +42,22 @@ type sight struct {
 // are used at the node that was restarted last, and other features at the node that is
 // restarted last of all. Several pairs of people do the same, since the owners of their
 // partitions run different mixes of builds.
-func (u *upgrade) act(ctx context.Context, later int) {
+//
+// It returns the acts that are to follow a while later, when the first have had their consequences.
+func (u *upgrade) act(ctx context.Context, later int) (rest []func()) {
+	if later == 0 {
+		return nil
+	}
 	all := u.load.nodes.All()
 	n := &novelty{u, ctx, all[later-1], all[len(all)-1], u.Nodes-later < min(copiesKept, u.Nodes)}
 	for i := range pairs {
-		n.both(fmt.Sprintf("ann_%d_%d", later, i+1), fmt.Sprintf("ben_%d_%d", later, i+1))
+		ann, ben := fmt.Sprintf("ann_%d_%d", later, i+1), fmt.Sprintf("ben_%d_%d", later, i+1)
+		rest = append(rest, func() { n.both(ann, ben) })
+		if later > 1 { // a file needs two nodes that can keep it
+			rest = append(rest, n.sound(ann+"s_band"), n.sound(ben+"s_band"))
+		}
 	}
+	return rest
 }
 
 // novelty uses features that only the later build has.
@@ -122,8 +134,35 @@ func (n *novelty) both(ann, ben string) {
 	}
 }
 
-func (u *upgrade) fault(at *loadgen.Node, who, what string, err error) {
-	u.load.Fault(people.Fault{Kind: people.Lost, Node: at.Index, User: who, Thing: what, Detail: err.Error()})
+// sound lets a new person post a sound. It returns the deletion of that post, at a node that may
+// know no media.
+func (n *novelty) sound(name string) (deletion func()) {
+	who := n.meet(n.ours, name)
+	if who == nil {
+		return func() {}
+	}
+	var sound social.Media
+	post, posted := n.do(n.ours, who, "a post with a sound", func(c *client.Client) (_ string, err error) {
+		if sound, err = c.Upload(n.ctx, bytes.NewReader(people.SoundOf(name)), ""); err != nil {
+			return "", err
+		}
+		p, err := c.Post(n.ctx, client.NewPost{Media: []string{sound.ID}, Text: "Listen"})
+		return p.ID, err
+	})
+	if !posted {
+		return func() {}
+	}
+	return func() {
+		if _, ok := n.do(n.theirs, who, "its deletion", func(c *client.Client) (string, error) { return "", c.DeletePost(n.ctx, post) }); ok {
+			n.expect("the end of the sound", who, "404", func(ctx context.Context, c *client.Client) (any, error) {
+				return client.StatusOf(c.LoadMedia(ctx, sound.URL, io.Discard)), nil
+			})
+		}
+	}
+}
+
+func (n *novelty) fault(at *loadgen.Node, who, what string, err error) {
+	n.load.Fault(people.Fault{Kind: people.Lost, Node: at.Index, User: who, Thing: what, Detail: err.Error()})
 }
 
 // meet creates an account at a node. If that fails, it records a fault and returns nil.
@@ -178,7 +217,7 @@ func (u *upgrade) whole(ctx context.Context) {
 				return nil
 			})
 			if err != nil {
-				u.fault(at, "", s.what, err)
+				u.report.Faults = append(u.report.Faults, people.Fault{Kind: people.Lost, Node: at.Index, User: s.user.ID, Thing: s.what, Detail: err.Error()})
 			}
 		}
 	}

@@ -377,6 +377,26 @@ func (r *rig) converge(ctx context.Context) error {
 	return nil
 }
 
+// drain waits until no node has changes whose consequences are not done.
+func (r *rig) drain(ctx context.Context) error {
+	operator, err := r.cluster.OperatorToken()
+	if err != nil {
+		return err
+	}
+	return r.until(ctx, consequencesWithin, func(ctx context.Context) error {
+		for _, n := range r.load.nodes.All() {
+			load, err := n.With(client.WithToken(operator)).Load(ctx)
+			if err != nil {
+				return err
+			}
+			if left := load.Waiting.Fanout; left > 0 {
+				return fmt.Errorf("node %d has %v changes to fan out", n.Index, left)
+			}
+		}
+		return nil
+	})
+}
+
 // state describes the current faults briefly.
 func (r *rig) state() string {
 	r.mu.Lock()

@@ -55,6 +55,7 @@ type run struct {
 	rng     *rand.Rand
 	begun   time.Time
 	paused  time.Duration // time spent in settling since begun
+	owing   bool          // earlier builds have left consequences to later ones, which take them over
 
 	mu     sync.Mutex // guards Out
 	report Report
@@ -211,6 +212,11 @@ func (r *run) settle(ctx context.Context, last bool) error {
 	took := time.Since(mended)
 	r.report.Settled = append(r.report.Settled, took)
 	r.say("settled: %s to end the faults, %s until all owners held the same", mended.Sub(begun).Round(time.Millisecond), took.Round(time.Millisecond))
+	if last && r.owing {
+		if err := r.rig.drain(ctx); err != nil {
+			return err
+		}
+	}
 	return r.judge(ctx, last)
 }
 

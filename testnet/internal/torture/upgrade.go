@@ -39,6 +39,7 @@ type upgrade struct {
 // Upgrade returns.
 func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u := &upgrade{run: newRun(cfg.Config), to: cfg.To, between: cfg.Between}
+	u.owing = true
 	return u.perform(ctx, func(ctx context.Context) error {
 		if err := u.roll(ctx); err != nil {
 			return err
@@ -85,11 +86,12 @@ func (u *upgrade) exchange(ctx context.Context, index int) error {
 // mix continues the load for a while with the given number of nodes on the later build,
 // and then compares all answers.
 func (u *upgrade) mix(ctx context.Context, later int) error {
+	rest := u.act(ctx, later)
 	if err := u.wait(ctx, time.Since(u.begun)-u.paused+u.between); err != nil {
 		return err
 	}
-	if later > 0 {
-		u.act(ctx, later)
+	for _, act := range rest {
+		act()
 	}
 	u.say("%d of %d nodes run the later build", later, u.Nodes)
 	if err := u.settle(ctx, later == u.Nodes); err != nil {
