@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"sort"
+	"strings"
 	"sync"
 
 	"grapevine/services/search/text"
@@ -14,8 +15,8 @@ import (
 type fresh struct {
 	mu        sync.RWMutex
 	documents []document
-	terms     map[string]*growing // by key
-	sorted    []*growing          // replaced, and never changed
+	terms     []*growing // by hash, each in the next free place; at most half are taken
+	sorted    []*growing // replaced, and never changed
 	unsorted  []*growing
 	bytes     int // about what it would take in a file
 }
@@ -28,39 +29,77 @@ type document struct {
 // growing is a key with its postings, as one block.
 type growing struct {
 	key, block []byte
+	hash       uint64
 	n, last    uint32
 }
 
 func (g *growing) list() list { return list{n: g.n, block: g.block, last: g.last} }
 
-func newFresh() *fresh { return &fresh{terms: map[string]*growing{}} }
+func newFresh() *fresh { return &fresh{terms: make([]*growing, 64)} }
 
 // add gives a document the next number.
 func (f *fresh) add(d text.Document) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.documents = append(f.documents, document{d.ID, uint32(d.Length)})
-	room := make([]byte, 0, 128)
-	f.post(appendKey(room, idField, d.ID), false, nil)
+	f.post(text.Field{Name: idField, Terms: []text.Term{{Text: d.ID, Hash: text.Hash(d.ID)}}})
 	for _, field := range d.Fields {
-		for _, t := range field.Terms {
-			f.post(appendKey(room, field.Name, t.Text), field.Positions, t.At)
+		f.post(field)
+	}
+}
+
+// post adds the last document to the lists of a field's terms.
+func (f *fresh) post(field text.Field) {
+	number, named := uint32(len(f.documents)), hashOfField(field.Name)
+	for i := range field.Terms {
+		t := &field.Terms[i]
+		g := *f.place(named+t.Hash, field.Name, t.Text)
+		if g == nil {
+			g = f.begin(named+t.Hash, field.Name, t.Text)
+		}
+		block := appendOccurrences(appendUvarint(g.block, number-g.last), field.Positions, t.At)
+		f.bytes += len(block) - len(g.block)
+		g.block, g.n, g.last = block, g.n+1, number
+	}
+}
+
+// hashOfField returns what is added to the hash of a term for that of its key.
+func hashOfField(name string) (hash uint64) {
+	for i := range len(name) {
+		hash = 251*hash + uint64(name[i])
+	}
+	return 251 * hash
+}
+
+// place returns where a key is in terms, or would be.
+func (f *fresh) place(hash uint64, field, term string) **growing {
+	for at := hash; ; at++ {
+		place := &f.terms[at&uint64(len(f.terms)-1)]
+		if g := *place; g == nil || g.hash == hash && g.is(field, term) {
+			return place
 		}
 	}
 }
 
-func (f *fresh) post(key []byte, positions bool, at []uint32) {
-	g := f.terms[string(key)]
-	if g == nil {
-		room := append(make([]byte, 0, len(key)+8), key...) // most terms get one posting
-		g = &growing{key: room, block: room[len(key):]}
-		f.terms[string(key)], f.unsorted = g, append(f.unsorted, g)
-		f.bytes += len(key) + 10
+func (g *growing) is(field, term string) bool {
+	return len(g.key) == len(field)+1+len(term) && string(g.key[:len(field)]) == field && string(g.key[len(field)+1:]) == term
+}
+
+// begin adds a key without postings.
+func (f *fresh) begin(hash uint64, field, term string) *growing {
+	if full := f.terms; 2*(len(f.sorted)+len(f.unsorted)) >= len(full) {
+		f.terms = make([]*growing, 4*len(full))
+		for _, g := range full {
+			if g != nil {
+				*f.place(g.hash, "", "") = g
+			}
+		}
 	}
-	number, before := uint32(len(f.documents)), len(g.block)
-	g.block = appendOccurrences(appendUvarint(g.block, number-g.last), positions, at)
-	g.n, g.last = g.n+1, number
-	f.bytes += len(g.block) - before
+	key := appendKey(make([]byte, 0, len(field)+len(term)+9), field, term) // most terms get one posting
+	g := &growing{key: key, block: key[len(key):], hash: hash}
+	*f.place(hash, field, term), f.unsorted = g, append(f.unsorted, g)
+	f.bytes += len(key) + 10
+	return g
 }
 
 func (f *fresh) size() int {
@@ -72,7 +111,8 @@ func (f *fresh) size() int {
 func (f *fresh) find(key []byte) list {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	if g := f.terms[string(key)]; g != nil {
+	field, term, _ := strings.Cut(string(key), "\x00")
+	if g := *f.place(hashOfField(field)+text.Hash(term), field, term); g != nil {
 		return g.list()
 	}
 	return list{}
@@ -102,7 +142,7 @@ func (f *fresh) inOrder() []*growing {
 	}
 	byKey := func(a, b *growing) int { return bytes.Compare(a.key, b.key) }
 	slices.SortFunc(f.unsorted, byKey)
-	all, rest := make([]*growing, 0, len(f.terms)), f.sorted
+	all, rest := make([]*growing, 0, len(f.sorted)+len(f.unsorted)), f.sorted
 	for _, g := range f.unsorted {
 		at, _ := slices.BinarySearchFunc(rest, g, byKey)
 		all, rest = append(append(all, rest[:at]...), g), rest[at:]

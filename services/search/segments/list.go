@@ -72,6 +72,9 @@ func appendOccurrences(b []byte, positions bool, at []uint32) []byte {
 	if !positions {
 		return appendUvarint(b, 2*len(at))
 	}
+	if len(at) == 1 && at[0] < 0x80 {
+		return append(b, 2*1+1, byte(at[0]))
+	}
 	encoded := make([]byte, 0, 32)
 	for _, position := range at {
 		encoded = appendUvarint(encoded, position)

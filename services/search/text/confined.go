@@ -13,7 +13,9 @@ const confined = "f"
 func confine(fields []Field, author string) {
 	for i := range fields {
 		for j := range fields[i].Terms {
-			fields[i].Terms[j].Text = confinedTerm(author, fields[i].Name, fields[i].Terms[j].Text)
+			t := &fields[i].Terms[j]
+			t.Text = confinedTerm(author, fields[i].Name, t.Text)
+			t.Hash = Hash(t.Text)
 		}
 		fields[i].Name = confined + fields[i].Name
 	}

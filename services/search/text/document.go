@@ -7,8 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/zeebo/xxh3"
-
 	"grapevine/services/text"
 )
 
@@ -49,7 +47,7 @@ type terms struct {
 	list   []Term
 	first  [128]uint8     // 1 + the place in list of the first term with a hash, 0 if there is none
 	others map[string]int // the places of those that are not in first
-	room   []uint32       // for the first two occurrences of each
+	room   []uint32       // for the first occurrences of each
 }
 
 // Analyzer makes documents in memory that it uses again. The zero Analyzer is ready.
@@ -78,39 +76,42 @@ func take[T any](room *[]T, n int) []T {
 	return (*room)[at : at : at+n]
 }
 
+// occurrences is for how many of them a term has room at first.
+const occurrences = 4
+
 func (a *Analyzer) newTerms(n int) terms {
-	return terms{list: take(&a.terms, n), room: take(&a.positions, 2*n)}
+	return terms{list: take(&a.terms, n), room: take(&a.positions, occurrences*n)}
 }
 
-func (a *Analyzer) once(texts ...string) []Term {
-	t := a.newTerms(len(texts))
-	return t.once(texts...)
+// only returns the terms of a field that has one.
+func (a *Analyzer) only(text string) []Term {
+	return append(take(&a.terms, 1), Term{text, append(take(&a.positions, 1), 0), Hash(text)})
 }
 
 // find returns the place of a term and, if it is new, notes that it will have the next.
-func (t *terms) find(text string) (at int, found bool) {
+func (t *terms) find(text hashed) (at int, found bool) {
 	at = len(t.list)
-	for hash, try := xxh3.HashString(text), 0; try < 4; hash, try = hash>>8, try+1 {
+	for hash, try := text.hash, 0; try < 4; hash, try = hash>>8, try+1 {
 		first := &t.first[hash%uint64(len(t.first))]
 		if *first == 0 && at < math.MaxUint8 {
 			*first = uint8(at + 1)
 			return at, false
 		}
-		if *first > 0 && t.list[*first-1].Text == text {
+		if *first > 0 && t.list[*first-1].Hash == text.hash && t.list[*first-1].Text == text.text {
 			return int(*first - 1), true
 		}
 	}
-	if known, found := t.others[text]; found {
+	if known, found := t.others[text.text]; found {
 		return known, true
 	}
 	if t.others == nil {
 		t.others = map[string]int{}
 	}
-	t.others[text] = at
+	t.others[text.text] = at
 	return at, false
 }
 
-func (t *terms) add(text string, at uint32) {
+func (t *terms) add(text hashed, at uint32) {
 	if i, found := t.find(text); found {
 		t.list[i].At = append(t.list[i].At, at)
 	} else {
@@ -118,22 +119,33 @@ func (t *terms) add(text string, at uint32) {
 	}
 }
 
-func (t *terms) begin(text string, at uint32) {
-	n := len(t.list)
-	t.room = append(t.room, at, 0)
-	t.list = append(t.list, Term{Text: text, At: t.room[2*n : 2*n+1 : 2*n+2]})
+func (t *terms) begin(text hashed, at uint32) {
+	n := len(t.room)
+	t.room = append(t.room, at, 0, 0, 0)
+	t.list = append(t.list, Term{})
+	term := &t.list[len(t.list)-1]
+	term.Text, term.Hash, term.At = text.text, text.hash, t.room[n:n+1:n+occurrences]
 }
 
 func (t *terms) once(texts ...string) []Term {
 	for _, s := range texts {
-		if _, ok := t.find(s); !ok {
-			t.begin(s, 0)
+		text := hash(s)
+		if _, ok := t.find(text); !ok {
+			t.begin(text, 0)
 		}
 	}
 	return t.list
 }
 
 func once(texts ...string) []Term { return new(terms).once(texts...) }
+
+// hashed is a text with its Hash.
+type hashed struct {
+	text string
+	hash uint64
+}
+
+func hash(text string) hashed { return hashed{text, Hash(text)} }
 
 // Document returns the document of a post.
 func (p Post) Document() Document { return new(Analyzer).Post(p) }
@@ -147,32 +159,32 @@ func (a *Analyzer) Post(p Post) Document {
 	for i := range ws {
 		w := &ws[i]
 		if !w.run {
-			stems.add(w.stem(language), w.at)
+			stems.add(w.stemmed(language), w.at)
 		}
-		written.add(w.folded, w.at)
+		written.add(w.written(), w.at)
 		for _, form := range w.others() {
-			written.add(form, w.at)
-			stems.add(form, w.at)
+			written.add(hash(form), w.at)
+			stems.add(hash(form), w.at)
 		}
 	}
-	d := Document{ID: p.ID, Length: len(ws), Fields: append(take(&a.fields, 8), []Field{
-		{Name: fieldWord, Positions: true, Terms: written.list},
-		{Name: fieldStem, Terms: stems.list},
-		{Name: fieldTag, Terms: a.once(p.Tags...)},
-		{Name: fieldAuthor, Terms: a.once(p.Author)},
-		{Name: fieldLanguage, Terms: a.once(language)},
-	}...)}
+	d := Document{ID: p.ID, Length: len(ws), Fields: append(take(&a.fields, 8),
+		Field{Name: fieldWord, Positions: true, Terms: written.list},
+		Field{Name: fieldStem, Terms: stems.list},
+		Field{Name: fieldTag, Terms: once(p.Tags...)},
+		Field{Name: fieldAuthor, Terms: a.only(p.Author)},
+		Field{Name: fieldLanguage, Terms: a.only(language)},
+	)}
 	if p.Public {
 		var listed terms
 		for _, tag := range p.Tags {
 			listed.once(listedTerm(tag, p.Partition))
 		}
 		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: listed.list},
-			Field{Name: fieldLength, Terms: a.once(strconv.Itoa(roughly(len(ws))))})
+			Field{Name: fieldLength, Terms: a.only(strconv.Itoa(roughly(len(ws))))})
 	} else {
 		confine(d.Fields, p.Author)
 	}
-	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: a.once(partitionTerm(p.Partition))})
+	d.Fields = append(d.Fields, Field{Name: fieldPartition, Terms: a.only(partitionTerm(p.Partition))})
 	return d
 }
 

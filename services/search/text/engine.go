@@ -5,7 +5,10 @@
 // DESIGN.md in services/search explains how all nodes rank alike.
 package text
 
-import "errors"
+import (
+	"errors"
+	"hash/maphash"
+)
 
 // ErrDamaged is wrapped by errors of a damaged engine. It must be emptied and filled
 // again.
@@ -53,7 +56,14 @@ type Field struct {
 type Term struct {
 	Text string
 	At   []uint32 // one per occurrence
+	Hash uint64   // of Text
 }
+
+// Hash returns the hash of a term's text in this process. A word is looked up in several tables,
+// and hashed once.
+func Hash(text string) uint64 { return maphash.String(seed, text) }
+
+var seed = maphash.MakeSeed()
 
 // Snapshot is a consistent view of an index. Documents have numbers, which are valid only
 // within one snapshot.

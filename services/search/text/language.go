@@ -16,7 +16,6 @@ import (
 	"github.com/blevesearch/snowballstem/russian"
 	"github.com/blevesearch/snowballstem/spanish"
 	"github.com/blevesearch/snowballstem/swedish"
-	"github.com/zeebo/xxh3"
 
 	"grapevine/services/text"
 )
@@ -49,12 +48,12 @@ var latin = []language{
 	{"sv", swedish.Stem, set("och att det är en som på för med av inte den jag till har ett om vi så var men de kan man när från ska eller hur nu mycket också mig")},
 }
 
-// commonIn has the places in latin of the languages in which a word is common.
-var commonIn = func() map[string][]int {
-	in := map[string][]int{}
+// commonIn has the places in latin of the languages in which a word is common, by its Hash.
+var commonIn = func() map[uint64][]int {
+	in := map[uint64][]int{}
 	for i, l := range latin {
 		for w := range l.common {
-			in[w] = append(in[w], i)
+			in[Hash(w)] = append(in[Hash(w)], i)
 		}
 	}
 	return in
@@ -91,7 +90,7 @@ func languageOf(s string, ws []word) string {
 			continue
 		}
 		total++
-		for _, i := range commonIn[w.lower] {
+		for _, i := range commonIn[w.hash] {
 			votes[i]++
 		}
 	}
@@ -150,23 +149,25 @@ func scriptOf(s string) string {
 
 // stem returns the stem of a word in a language. If the language is unknown, ASCII words
 // are stemmed as English.
-func (w *word) stem(code string) string {
+func (w *word) stem(code string) string { return w.stemmed(code).text }
+
+func (w *word) stemmed(code string) hashed {
 	if code == Unknown && ascii(w.lower) {
 		code = "en"
 	}
+	place := &stemmed[w.hash%uint64(len(stemmed))]
+	if known := place.Load(); known != nil && known.code == code && known.word == w.lower {
+		return known.stem
+	}
 	l := lookUp(code)
 	if l == nil {
-		return w.folded
-	}
-	place := &stemmed[xxh3.HashString(w.lower)%uint64(len(stemmed))]
-	if known := place.Load(); known != nil && known.in == l && known.word == w.lower {
-		return known.stem
+		return w.written()
 	}
 	w = &word{lower: strings.Clone(w.lower)} // or the whole text would be kept
 	env := snowballstem.NewEnv(w.bare())
 	l.stem(env)
-	stem := text.Word(env.Current())
-	place.Store(&stemming{l, w.lower, stem})
+	stem := hash(text.Word(env.Current()))
+	place.Store(&stemming{l.code, w.lower, stem})
 	return stem
 }
 
@@ -175,8 +176,8 @@ func (w *word) stem(code string) string {
 var stemmed [8192]atomic.Pointer[stemming]
 
 type stemming struct {
-	in         *language
-	word, stem string
+	code, word string
+	stem       hashed
 }
 
 func lookUp(code string) *language {

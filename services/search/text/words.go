@@ -20,6 +20,7 @@ type word struct {
 	compound   string   // with the words that hyphens join to it, as email for e-mail; empty if none
 	parts      int      // number of words in compound
 	lower      string   // in lower case, for stemming; empty for a pair
+	hash       uint64   // of lower
 	start, end int      // byte offsets in the text
 	at         uint32   // position; a sign has that of the next word
 	run        bool     // in a script without spaces
@@ -28,6 +29,14 @@ type word struct {
 
 // forms returns all spellings under which a word is found.
 func (w *word) forms() []string { return append([]string{w.folded}, w.others()...) }
+
+// written returns the folded form, which for most words is the one in lower case.
+func (w *word) written() hashed {
+	if w.folded == w.lower {
+		return hashed{w.lower, w.hash}
+	}
+	return hash(w.folded)
+}
 
 // others returns the forms besides the folded one.
 func (w *word) others() (out []string) {
@@ -51,7 +60,9 @@ func wordsIn(room []word, typed string) []word {
 	out := split(room[:0], s)
 	join(s, out)
 	for i := range out {
-		out[i].start, out[i].end = from.span(out[i].start, out[i].end)
+		w := &out[i]
+		w.hash = Hash(w.lower)
+		w.start, w.end = from.span(w.start, w.end)
 	}
 	return out
 }
@@ -62,9 +73,10 @@ func split(out []word, s string) []word {
 		r, size := utf8.DecodeRuneInString(s[i:])
 		switch n := simple(s[i:]); {
 		case n > 0:
-			lower := strings.ToLower(s[i : i+n])
-			out, at = append(out, word{folded: lower, lower: lower, start: i, end: i + n, at: at}), at+1
-			i += n
+			out = append(out, word{})
+			w, lower := &out[len(out)-1], strings.ToLower(s[i:i+n])
+			w.folded, w.lower, w.start, w.end, w.at = lower, lower, i, i+n, at
+			i, at = i+n, at+1
 		case r == ' ':
 			i++
 		case unspaced(r):
