@@ -91,7 +91,7 @@ func (d *derivation) emptied(ctx context.Context, thing store.Key) error {
 	return d.endAllUnder(ctx, thing)
 }
 
-// endAllUnder removes all rows that lie under an account, post, list, webhook or file.
+// endAllUnder removes all rows that lie under an account, list, webhook or file.
 func (d *derivation) endAllUnder(ctx context.Context, thing store.Key) error {
 	for _, family := range schema.Under(thing.Family) {
 		if err := d.each(family, thing, func(e store.Entry) error { return d.end(ctx, e) }); err != nil {

@@ -104,8 +104,7 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 // post delivers a post to its readers, or withdraws a deleted one.
 func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) error {
 	if !row.Exists() {
-		// It was withdrawn before, but perhaps by an earlier build, which knows fewer rows under a post.
-		return d.endAllUnder(ctx, schema.Post(id))
+		return d.remains(ctx, id)
 	}
 	if schema.IsGone(row) {
 		d.graves[schema.AuthorPost(author, id)] = true

@@ -111,6 +111,21 @@ func (d *derivation) bury(ctx context.Context, author, id string) error {
 	return d.add(ctx, present(schema.AuthorPost(author, id), false))
 }
 
+// remains treats as late what still lies under a post that was buried: an earlier build may have
+// done that, which knows fewer kinds of row.
+func (d *derivation) remains(ctx context.Context, id string) error {
+	for _, family := range schema.Under(schema.FamilyPost) {
+		err := d.each(family, schema.Post(id), func(e store.Entry) error {
+			_, _, err := d.late(ctx, e.Key)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // endUnderPost removes the rows that lie under a post: its sources, such as the edits,
 // or all others.
 func (d *derivation) endUnderPost(ctx context.Context, id string, sources bool) error {
