@@ -2,8 +2,10 @@ package httpapi
 
 import (
 	"context"
-	"crypto/rand"
+	"encoding/base32"
+	"encoding/binary"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"runtime/debug"
 	"strconv"
@@ -189,15 +191,23 @@ const maxRequestID = store.MaxRequestID
 func requestID(r *http.Request) string {
 	id := r.Header.Get(client.HeaderRequestID)
 	if id == "" || len(id) > maxRequestID {
-		return rand.Text()
+		return newRequestID()
 	}
 	for i := range len(id) {
 		if c := id[i]; c <= ' ' || c > '~' || c == '"' {
-			return rand.Text()
+			return newRequestID()
 		}
 	}
 	return id
 }
+
+// newRequestID returns 128 random bits, which need not be secret.
+func newRequestID() string {
+	bits := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, 0, 16), rand.Uint64()), rand.Uint64())
+	return idEncoding.EncodeToString(bits)
+}
+
+var idEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
 
 const (
 	// slowRequest is the duration from which a request is logged at info.

@@ -192,7 +192,11 @@ func (x *exchange) readBody() *fault {
 		return newFault(badRequest, badField(body), "is not valid UTF-8, or has half of a surrogate pair")
 	}
 	x.r.Body = io.NopCloser(bytes.NewReader(body))
-	switch kind, _, _ := mime.ParseMediaType(x.r.Header.Get("Content-Type")); kind {
+	kind := x.r.Header.Get("Content-Type")
+	if kind == "application/json" {
+		return nil
+	}
+	switch kind, _, _ = mime.ParseMediaType(kind); kind {
 	case "application/json", // in any spelling
 		"application/x-www-form-urlencoded", "text/plain": // the defaults of curl and fetch; no operation accepts these types
 		x.r.Header.Set("Content-Type", "application/json")

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+	strict "github.com/go-json-experiment/json"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -67,7 +68,7 @@ const schemaPrefix = "#/components/schemas/"
 func (a *api) humaConfig() huma.Config {
 	registry := huma.NewMapRegistry(schemaPrefix, schemaName)
 	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[client.Problem]())
-	format := huma.Format{Marshal: encodeJSON, Unmarshal: json.Unmarshal}
+	format := huma.Format{Marshal: encodeJSON, Unmarshal: decodeJSON}
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",
@@ -95,6 +96,18 @@ func encodeJSON(w io.Writer, v any) error {
 	_, err = w.Write(append(b, '\n'))
 	return err
 }
+
+// decodeJSON reads the body of a request, which huma does twice. The strict decoder takes a third
+// of the time. What it refuses, such as a repeated member, is left to encoding/json.
+func decodeJSON(body []byte, v any) error {
+	if strict.Unmarshal(body, v, exactMembers) == nil {
+		return nil
+	}
+	reflect.ValueOf(v).Elem().SetZero()
+	return json.Unmarshal(body, v)
+}
+
+var exactMembers = strict.RejectUnknownMembers(true)
 
 // exactNames makes huma match the names of JSON members case-sensitively, unlike
 // encoding/json. Huma has one setting for the whole process.
