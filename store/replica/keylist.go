@@ -2,6 +2,7 @@ package replica
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"strings"
 
 	"grapevine/store"
@@ -50,17 +51,25 @@ func (l *keyList) append(b []byte, k store.Key) []byte {
 // shared returns with how many bytes two strings begin alike, and with how many others they end so.
 func shared(a, b string) (head, tail int) {
 	n := min(len(a), len(b))
-	for head+8 <= n && a[head:head+8] == b[head:head+8] {
-		head += 8
+	for ; head+8 <= n; head += 8 {
+		if differ := wordAt(a, head) ^ wordAt(b, head); differ != 0 {
+			head += bits.TrailingZeros64(differ) / 8
+			break
+		}
 	}
 	for head < n && a[head] == b[head] {
 		head++
+	}
+	for head+tail+8 <= n && wordAt(a, len(a)-tail-8) == wordAt(b, len(b)-tail-8) {
+		tail += 8
 	}
 	for head+tail < n && a[len(a)-1-tail] == b[len(b)-1-tail] {
 		tail++
 	}
 	return head, tail
 }
+
+func wordAt(s string, at int) uint64 { return binary.LittleEndian.Uint64([]byte(s[at : at+8])) }
 
 func (l *keyList) consume(b []byte) (store.Key, []byte, error) {
 	head, tail, middle, rest, err := cutKey(b)
