@@ -29,7 +29,7 @@ func Named(s string, found []text.Entity) []store.FieldValue {
 // MayHaveTags is false for most rows of posts without hashtags, and is quicker than decoding.
 func MayHaveTags(row crdt.Row) bool {
 	_, edited := row.Field(FieldEdit)
-	return edited || slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return text.HasSigns(string(b.Value)) })
+	return edited || slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return text.MayHaveSigns(b.Value) })
 }
 
 // target sets the hashtags and entities of a post, whose text and mentions are set. A

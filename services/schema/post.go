@@ -274,6 +274,9 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 }
 
 func decodeExtras(p *social.Post, row crdt.Row) (err error) {
+	if len(row.Fields) == 0 {
+		return nil
+	}
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
 	p.Sensitive = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked)
 	if f, ok := row.Field(FieldMedia); ok {

@@ -3,8 +3,6 @@ package schema
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -100,16 +98,18 @@ func Authors(ctx context.Context, rows store.Rows, posts []social.Post) (map[str
 	if len(posts) == 0 {
 		return nil, nil
 	}
-	wanted := map[store.Key]bool{}
-	for _, p := range posts {
-		wanted[User(p.Author)] = true
+	authors := map[string]crdt.Row{}
+	var keys []store.Key
+	for i := range posts {
+		author := posts[i].Author
+		if _, wanted := authors[author]; !wanted {
+			authors[author], keys = crdt.Row{}, append(keys, User(author))
+		}
 	}
-	keys := slices.Collect(maps.Keys(wanted))
 	found, err := rows.GetMany(ctx, keys)
 	if err != nil {
 		return nil, fmt.Errorf("read %d authors: %w", len(keys), err)
 	}
-	authors := make(map[string]crdt.Row, len(keys))
 	for i, k := range keys {
 		authors[k.Sort] = found[i]
 	}

@@ -76,8 +76,8 @@ func (l Timeline[T]) scan(ctx context.Context, after string, older bool, limit i
 		after = before(from)
 	}
 	ids, err := l.Scan(ctx, after, older, limit)
-	if err != nil {
-		return nil, err
+	if err != nil || from == "" && to == "" {
+		return ids, err
 	}
 	end := slices.IndexFunc(ids, func(id string) bool {
 		return older && id < from || !older && to != "" && id >= to

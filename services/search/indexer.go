@@ -15,6 +15,7 @@ import (
 
 	"grapevine/services/changefeed"
 	"grapevine/services/search/text"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -56,10 +57,12 @@ type Indexer struct {
 	indexed map[store.Partition]bool // written only by Run
 
 	// The fields below are used only by Run.
-	analyzer text.Analyzer
-	begun    bool                          // begin has succeeded
-	noted    uint64                        // the position stored in the index
-	held     map[store.Partition]*heldKeys // of partitions that are catching up
+	analyzer     text.Analyzer
+	documentRoom []text.Document // of the last chunk, for the next
+	postRoom     []social.Post
+	begun        bool                          // begin has succeeded
+	noted        uint64                        // the position stored in the index
+	held         map[store.Partition]*heldKeys // of partitions that are catching up
 }
 
 // heldKeys holds the rows that changed while this node did not serve their partition. The

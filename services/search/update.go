@@ -80,8 +80,7 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 // posts, no reposts, and nothing of accounts that are not to be found.
 func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[string][]byte) error {
 	x.analyzer.Reset()
-	b := text.Batch{Notes: notes, Put: make([]text.Document, 0, len(entries))}
-	posts := make([]social.Post, 0, len(entries))
+	b, posts := text.Batch{Notes: notes, Put: x.documentRoom[:0]}, x.postRoom[:0]
 	for _, e := range entries {
 		var err error
 		switch {
@@ -108,9 +107,10 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 	if err != nil {
 		return err
 	}
-	for _, p := range posts {
-		x.addPost(&b, p, authors[p.Author])
+	for i := range posts {
+		x.addPost(&b, &posts[i], authors[posts[i].Author])
 	}
+	x.documentRoom, x.postRoom = b.Put, posts
 	return x.cfg.Engine.Apply(b)
 }
 
@@ -118,7 +118,7 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 func found(u social.User) bool { return u.Standing == "" && !u.Unsearchable }
 
 // addPost adds a post to a batch, for those who may find it.
-func (x *Indexer) addPost(b *text.Batch, p social.Post, author crdt.Row) {
+func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
 	standing := schema.StandingOf(author)
 	if standing.Hidden() || schema.IsSet(author, schema.FieldUnsearchable) {
 		b.Remove = append(b.Remove, p.ID)

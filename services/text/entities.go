@@ -1,6 +1,7 @@
 package text
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"unicode"
@@ -62,13 +63,16 @@ func Entities(s string) []Entity {
 
 // HasSigns reports whether a text has one of Signs.
 func HasSigns(s string) bool {
-	for _, sign := range Signs {
-		if strings.ContainsRune(s, sign) {
-			return true
-		}
-	}
-	return false
+	return strings.IndexByte(s, '@') >= 0 || strings.IndexByte(s, '#') >= 0 || strings.IndexByte(s, wideSigns) >= 0 && strings.ContainsAny(s, Signs)
 }
+
+// MayHaveSigns is HasSigns for a text among other bytes.
+func MayHaveSigns(b []byte) bool {
+	return bytes.IndexByte(b, '@') >= 0 || bytes.IndexByte(b, '#') >= 0 || bytes.IndexByte(b, wideSigns) >= 0
+}
+
+// wideSigns is the first byte of the Signs that are not of ASCII.
+const wideSigns = 0xef
 
 // mayLink reports whether a point or a colon stands within a word.
 func mayLink(s string) bool {

@@ -201,3 +201,15 @@ func FuzzEntities(f *testing.F) {
 		}
 	})
 }
+
+func TestEverySignIsNoticed(t *testing.T) {
+	t.Parallel()
+	for _, sign := range text.Signs {
+		if s := "ａ " + string(sign) + "b"; !text.HasSigns(s) || !text.MayHaveSigns([]byte(s[3:])) {
+			t.Errorf("%q has no sign", s)
+		}
+	}
+	if text.HasSigns("ａ b") || text.MayHaveSigns([]byte("é b")) {
+		t.Error("a text without signs has one")
+	}
+}

@@ -57,9 +57,11 @@ func (c *Counter) refresh(ctx context.Context, keys []store.Key) error {
 		if err != nil {
 			return err
 		}
-		entries := make([]store.Entry, len(chunk))
+		var entries []store.Entry
 		for i, k := range chunk {
-			entries[i] = store.Entry{Key: k, Row: rows[i]}
+			if schema.MayHaveTags(rows[i]) {
+				entries = append(entries, store.Entry{Key: k, Row: rows[i]})
+			}
 		}
 		uses, err := c.read(ctx, entries)
 		if err != nil {

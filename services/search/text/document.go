@@ -64,7 +64,7 @@ func (a *Analyzer) Reset() {
 }
 
 // maxRoom bounds the elements of each kind that an Analyzer keeps for later documents.
-const maxRoom = 1 << 14
+const maxRoom = 1 << 15
 
 // take returns an empty slice for n elements from the unused part of room.
 func take[T any](room *[]T, n int) []T {
