@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"grapevine/crdt/causal"
 )
@@ -38,6 +39,8 @@ type Request struct {
 	// It has at most MaxRequestID bytes, may be empty, and is set before the first read
 	// or write.
 	ID string
+
+	missed atomic.Bool
 
 	mu      sync.Mutex
 	session []written
@@ -87,6 +90,16 @@ func RequestOf(ctx context.Context) *Request {
 	r, _ := ctx.Value(requestKey{}).(*Request)
 	return r
 }
+
+// Miss notes that an owner did not answer a read from Everyone.
+func (r *Request) Miss() {
+	if r != nil {
+		r.missed.Store(true)
+	}
+}
+
+// Missed reports whether Miss was called. Reads that another node serves do not tell.
+func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
 
 // Name returns the request's id, "" for a nil Request.
 func (r *Request) Name() string {

@@ -25,11 +25,12 @@ type item struct {
 	// meets.
 	everywhere bool
 	// graves are the author post rows of the posts that the change deleted. Once all else of
-	// them is removed, the item is due again when these may go.
-	graves []store.Key
-	due    time.Time
-	done   bool
-	twin   *item // an earlier entry of the log for the same write
+	// them is removed, the item is due again when these may go. So it is while it has doubts:
+	// keys whose derivation ended in errDoubt.
+	graves, doubts []store.Key
+	due            time.Time
+	done           bool
+	twin           *item // an earlier entry of the log for the same write
 }
 
 // backlog holds the items in log order. The durable cursor stays before the first of

@@ -181,6 +181,70 @@ func TestWhatIsDoneWithAPostThatOnlyOneOwnerHasIsKept(t *testing.T) {
 	})
 }
 
+// withdrawn is a store with an owner that may be out of reach, and alone may have a post.
+type withdrawn struct {
+	*servicetest.Store
+	post string
+	away atomic.Bool
+}
+
+func (o *withdrawn) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+	if r := store.RequestOf(ctx); o.away.Load() && r != nil && r.Consistency == store.Everyone {
+		r.Miss()
+	}
+	if o.away.Load() && k == schema.Post(o.post) {
+		return crdt.Row{}, store.ErrNotFound
+	}
+	return o.Store.Get(ctx, k)
+}
+
+// A like overtakes its post, and the owner with the post is cut off again.
+func TestARowStaysWhileAnOwnerThatMayHaveItsPostIsAway(t *testing.T) {
+	for name, c := range map[string]struct {
+		deleted bool
+		away    time.Duration
+		left    int
+	}{
+		"the post comes":            {false, 9 * time.Minute, 1},
+		"the post was deleted":      {true, 9 * time.Minute, 0},
+		"the owner does not return": {true, time.Hour, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(w *world) {
+				ann, bob := w.signUp("ann"), w.signUp("bob")
+				rows := &withdrawn{Store: w.rows, post: w.post(ann, social.NewPost{Text: "hello"})}
+				rows.away.Store(true)
+				n := w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
+				if w.rest(); c.deleted {
+					w.must(w.posts.Delete(w.t.Context(), ann, rows.post))
+					w.rest()
+				}
+				w.write(store.Mutation{Key: schema.Liked(bob.User, rows.post), Op: store.Put})
+				w.rest()
+				w.follow(bob, ann)
+				synctest.Wait()
+				w.wantRow("a later change of the partition", schema.Follower(ann.User, bob.User), true)
+				n.stop()
+				w.start(n.log, true, func(c *fanout.Config) { c.Rows = rows })
+
+				time.Sleep(9 * time.Minute)
+				w.wantRow("the like in doubt", schema.Like(rows.post, bob.User), true)
+				time.Sleep(c.away - 9*time.Minute)
+				rows.away.Store(c.away == time.Hour)
+				w.rest()
+				for _, f := range []store.Family{schema.FamilyLiked, schema.FamilyLike} {
+					if n := len(w.rows.Keys(f)); n != c.left {
+						w.t.Errorf("%d rows of %s, want %d", n, schema.KindOf(f).Name, c.left)
+					}
+				}
+				if told := len(w.rowsOf(schema.FamilyNotification, ann)); told != 1+c.left {
+					w.t.Errorf("%d notifications, want one of the follow and %d of the like", told, c.left)
+				}
+			})
+		})
+	}
+}
+
 // TestNothingOutlivesItsAccount holds for every kind of row that is declared to end with
 // an account. A new one fails here until live makes a row of it, and fan-out removes it.
 func TestNothingOutlivesItsAccount(t *testing.T) {

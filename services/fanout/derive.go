@@ -3,6 +3,7 @@ package fanout
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
 	"grapevine/crdt"
@@ -31,28 +32,39 @@ type derivation struct {
 	operators   func(context.Context) []schema.Hook
 	readerships *readerships
 	graves      map[store.Key]bool // author post rows of deleted posts, to be removed later
+	doubts      map[store.Key]bool // rows that ended in errDoubt, to be derived again
+	overdue     bool               // the rows have been in doubt for doubtFor
 }
 
 func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
 	for _, k := range keys {
-		row, late, err := d.late(ctx, k)
-		if err != nil {
-			return fmt.Errorf("whether %s is of a deleted account: %w", k, err)
-		}
-		if late {
-			continue
-		}
-		if err := d.follow(ctx, k, row); err != nil {
-			return fmt.Errorf("consequences of %s: %w", k, err)
-		}
-		if err := d.tell(ctx, k); err != nil {
-			return fmt.Errorf("whom to tell of %s: %w", k, err)
+		if err := d.one(ctx, k); errors.Is(err, errDoubt) {
+			d.doubts[k] = true
+		} else if err != nil {
+			return err
 		}
 	}
 	if err := d.flush(ctx); err != nil {
 		return err
 	}
 	return d.trimInboxes(ctx)
+}
+
+func (d *derivation) one(ctx context.Context, k store.Key) error {
+	row, late, err := d.late(ctx, k)
+	if err != nil {
+		return fmt.Errorf("whether %s is of a deleted account: %w", k, err)
+	}
+	if late {
+		return nil
+	}
+	if err := d.follow(ctx, k, row); err != nil {
+		return fmt.Errorf("consequences of %s: %w", k, err)
+	}
+	if err := d.tell(ctx, k); err != nil {
+		return fmt.Errorf("whom to tell of %s: %w", k, err)
+	}
+	return nil
 }
 
 // follow derives the consequences of a row: by the rule of its family or, where there is

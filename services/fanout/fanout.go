@@ -146,7 +146,7 @@ type Worker struct {
 	backlog  *backlog
 	queues   map[laneID]*lane
 	waiting  map[store.Partition]*watch
-	resting  []*item      // of deleted posts to be buried, by due time
+	resting  []*item      // with graves or doubts, by due time
 	finished []store.Seen // to be announced
 	ripe     int          // how many of them were there at the last beat
 }
@@ -230,7 +230,7 @@ func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint6
 			armed = false
 			w.announce()
 			w.takeOver(ctx, now)
-			w.bury(ctx, now)
+			w.resume(ctx, now)
 			if now.Sub(savedAt) >= saveEvery {
 				saved, savedAt = w.save(ctx, saved), now
 			}

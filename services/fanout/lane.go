@@ -159,9 +159,9 @@ func (w *Worker) takeOver(ctx context.Context, now time.Time) {
 	}
 }
 
-// bury enqueues the items whose deleted posts have rested. Until then the rows that record
-// a deletion tell the live streams of every owner who could see the post.
-func (w *Worker) bury(ctx context.Context, now time.Time) {
+// resume enqueues the items that have rested. Until then the rows that record a deletion tell
+// the live streams of every owner who could see the post.
+func (w *Worker) resume(ctx context.Context, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for len(w.resting) > 0 && !now.Before(w.resting[0].due) {
@@ -221,8 +221,8 @@ func (w *Worker) take(l *lane) []*item {
 	return items
 }
 
-// finish records that the consequences of items are written. Those that deleted posts come
-// back to their lanes to bury them.
+// finish records that the consequences of items are written. Those with graves or doubts come
+// back to their lanes.
 func (w *Worker) finish(items []*item) {
 	now := time.Now()
 	w.mu.Lock()
@@ -231,7 +231,7 @@ func (w *Worker) finish(items []*item) {
 		if it.due.IsZero() {
 			w.metrics.delay.Observe(now.Sub(it.read).Seconds())
 		}
-		if len(it.graves) > 0 && it.due.IsZero() {
+		if len(it.graves)+len(it.doubts) > 0 {
 			it.due = now.Add(w.cfg.TakeOver / 2) // before others take it over
 			w.resting = append(w.resting, it)
 			continue
@@ -314,7 +314,7 @@ var errLags = errors.New("this node has not caught up with the partition")
 func (w *Worker) derivation(reads context.Context) *derivation {
 	return &derivation{
 		rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: reads,
-		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{},
+		since: map[store.Key]hlc.Timestamp{}, inboxes: map[string]bool{}, graves: map[store.Key]bool{}, doubts: map[store.Key]bool{},
 		readerships: w.readerships, operators: w.hooks.known,
 	}
 }
@@ -331,27 +331,18 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	}
 	defer func() { <-w.slots }()
 	d := w.derivation(ctx)
-	var keys []store.Key
+	var keys, overdue []store.Key
 	named := map[store.Key]struct{}{}
 	for _, it := range items {
-		if !it.due.IsZero() {
-			for _, k := range it.graves {
-				author, post, _ := schema.Split(k)
-				if err := d.bury(ctx, author, post); err != nil {
-					return err
-				}
-			}
-			continue
-		}
-		d.again = d.again || it.replayed || it.takenOver || it.tried
-		ancient, err := w.ancient(ctx, it)
+		mine, err := w.keysOf(ctx, d, it)
 		if err != nil {
 			return err
 		}
-		if ancient {
+		if len(it.doubts) > 0 && time.Since(it.read) >= doubtFor {
+			overdue = append(overdue, mine...)
 			continue
 		}
-		for _, k := range it.keys {
+		for _, k := range mine {
 			if _, again := named[k]; !again {
 				named[k] = struct{}{}
 				keys = append(keys, k)
@@ -366,18 +357,44 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	for _, it := range items {
 		it.tried = true
 	}
-	if err := d.derive(ctx, keys); err != nil {
+	err := d.derive(ctx, keys)
+	if d.overdue = len(overdue) > 0; d.overdue && err == nil {
+		err = d.derive(ctx, overdue)
+	}
+	if err != nil {
 		return err
 	}
-	if len(d.graves) == 0 {
-		return nil
-	}
 	for _, it := range items {
-		if it.due.IsZero() {
-			it.graves = slices.DeleteFunc(slices.Clone(it.keys), func(k store.Key) bool { return !d.graves[k] })
-		}
+		it.graves, it.doubts = among(it.keys, d.graves), among(it.keys, d.doubts)
 	}
 	return nil
+}
+
+// keysOf returns the keys of an item that are still to be derived, and buries its graves.
+func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.Key, error) {
+	if it.due.IsZero() {
+		d.again = d.again || it.replayed || it.takenOver || it.tried
+		if ancient, err := w.ancient(ctx, it); err != nil || ancient {
+			return nil, err
+		}
+		return it.keys, nil
+	}
+	for _, k := range it.graves {
+		author, post, _ := schema.Split(k)
+		if err := d.bury(ctx, author, post); err != nil {
+			return nil, err
+		}
+	}
+	d.again = d.again || len(it.doubts) > 0
+	return it.doubts, nil
+}
+
+// among returns those of keys that are in a set.
+func among(keys []store.Key, set map[store.Key]bool) []store.Key {
+	if len(set) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return !set[k] })
 }
 
 // ancientAfter is the age from which an arriving write counts as history. It is longer

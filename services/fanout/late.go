@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"errors"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/schema"
@@ -37,7 +38,7 @@ func (d *derivation) late(ctx context.Context, k store.Key) (row crdt.Row, late 
 		return row, true, d.add(ctx, present(k, false))
 	}
 	if thing, ok := schema.Thing(k); ok {
-		if gone, err := d.gone(thing); err != nil || !gone {
+		if gone, err := d.deleted(thing); err != nil || !gone {
 			return row, false, err
 		}
 		return row, true, d.end(ctx, store.Entry{Key: k, Row: row})
@@ -67,6 +68,29 @@ func (d *derivation) departed(user string) (bool, error) {
 	}
 	row, err := d.get(schema.Departed(user))
 	return row.Exists(), err
+}
+
+// errDoubt postpones the consequences of one row.
+var errDoubt = errors.New("an owner that is out of reach may have what the row lies under")
+
+// doubtFor is how long a row may be in doubt. Its change holds back the cursor meanwhile.
+const doubtFor = 10 * time.Minute
+
+// deleted is gone for a row under which others lie, which cannot be derived again once they are
+// removed. While an owner is out of reach, it returns errDoubt instead of true.
+func (d *derivation) deleted(thing store.Key) (bool, error) {
+	if row, err := d.get(thing); err != nil || row.Exists() {
+		return false, err
+	}
+	everyone := schema.Everyone(d.reads)
+	if _, err := d.rows.Get(everyone, thing); !errors.Is(err, store.ErrNotFound) {
+		return false, err
+	}
+	if store.RequestOf(everyone).Missed() && !d.overdue {
+		return false, errDoubt
+	}
+	row, err := d.surely(thing)
+	return err == nil && !row.Exists(), err
 }
 
 // gone reports whether a row is gone: see held.

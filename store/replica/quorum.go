@@ -16,7 +16,8 @@ import (
 
 // consult fetches everything that a majority of the owners, including this node, has
 // seen. A quorum read then reads locally, and has repaired what was missing. With everyone
-// set, it fetches what all reachable owners have seen, however few they are.
+// set, it fetches what all reachable owners have seen, however few they are, and tells the request
+// if these are not all.
 func (s *Store) consult(ctx context.Context, p store.Partition, everyone bool) error {
 	owners := s.placement.Load().sets[p].owners
 	ctx, cancel := context.WithTimeout(ctx, readAttempt)
@@ -27,14 +28,14 @@ func (s *Store) consult(ctx context.Context, p store.Partition, everyone bool) e
 	for _, peer := range owners {             // all at once, so that one that hangs delays no other
 		s.inquire(peer, inquiry{p, reports})
 	}
-	needed := (len(owners) + 1) / 2
+	needed, heard := (len(owners)+1)/2, 0
 	for open := len(owners); everyone && open > 0 || !everyone && needed > 0 && needed <= open; {
 		select {
 		case r := <-reports:
 			if r.has != nil && !s.partitions[p].missing(r.has).Empty() {
 				fetching.Go(func() { reports <- report{err: s.catchUpWith(ctx, r.peer, p, r.has)} })
 			} else if open--; r.err == nil {
-				needed--
+				needed, heard = needed-1, heard+1
 			}
 		case <-ctx.Done():
 			open = 0
@@ -44,6 +45,9 @@ func (s *Store) consult(ctx context.Context, p store.Partition, everyone bool) e
 	}
 	if needed > 0 && !everyone {
 		return store.ErrUnavailable
+	}
+	if everyone && heard < len(owners) {
+		store.RequestOf(ctx).Miss()
 	}
 	return nil
 }

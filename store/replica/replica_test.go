@@ -313,6 +313,26 @@ func TestAReadFromEveryoneSeesWhatOneOwnerHas(t *testing.T) {
 	})
 }
 
+func TestAReadFromEveryoneTellsWhetherAnOwnerWasMissing(t *testing.T) {
+	simulate(t, 3, lan, func(c *cluster) {
+		missed := func() bool {
+			r := &store.Request{Consistency: store.Everyone}
+			c.value(store.WithRequest(context.Background(), r), id(0), key(1, "k"))
+			return r.Missed()
+		}
+		if missed() {
+			t.Error("all owners are in reach, and one was missed")
+		}
+		c.net.Partition([]p2p.NodeID{id(0), id(1)}, []p2p.NodeID{id(2)})
+		if !missed() {
+			t.Error("an owner that was cut off an instant ago was not missed")
+		}
+		if time.Sleep(time.Minute); !missed() {
+			t.Error("an owner that is known to be away was not missed")
+		}
+	})
+}
+
 // TestAnyScheduleOfFaultsConverges runs random writes under random crashes, cuts, loss
 // and duplication. Afterwards all owners must have equal bytes, every acknowledged write
 // that nothing replaced, and no removed row.
