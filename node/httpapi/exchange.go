@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"context"
-	"encoding/base32"
-	"encoding/binary"
+	"crypto/rand"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"runtime/debug"
 	"strconv"
@@ -191,23 +189,15 @@ const maxRequestID = store.MaxRequestID
 func requestID(r *http.Request) string {
 	id := r.Header.Get(client.HeaderRequestID)
 	if id == "" || len(id) > maxRequestID {
-		return newRequestID()
+		return rand.Text()
 	}
 	for i := range len(id) {
 		if c := id[i]; c <= ' ' || c > '~' || c == '"' {
-			return newRequestID()
+			return rand.Text()
 		}
 	}
 	return id
 }
-
-// newRequestID returns 128 random bits, which need not be secret.
-func newRequestID() string {
-	bits := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, 0, 16), rand.Uint64()), rand.Uint64())
-	return idEncoding.EncodeToString(bits)
-}
-
-var idEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
 
 const (
 	// slowRequest is the duration from which a request is logged at info.
