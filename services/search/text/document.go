@@ -121,7 +121,7 @@ func (t *terms) add(text hashed, at uint32) {
 
 func (t *terms) begin(text hashed, at uint32) {
 	n := len(t.room)
-	t.room = append(t.room, at, 0, 0, 0)
+	t.room = append(append(t.room, at), make([]uint32, occurrences-1)...)
 	t.list = append(t.list, Term{})
 	term := &t.list[len(t.list)-1]
 	term.Text, term.Hash, term.At = text.text, text.hash, t.room[n:n+1:n+occurrences]
