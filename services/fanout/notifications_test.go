@@ -347,6 +347,9 @@ func TestAMessageIsInItsChannelAndTheOldestGo(t *testing.T) {
 		for i := range social.MaxChannelHistory + 200 {
 			say(ann, fmt.Sprint(i))
 		}
+		for id := ""; !strings.HasSuffix(id, "0"); { // the messages that trim a channel
+			id = say(ann, "more")
+		}
 		last := say(bob, "last")
 		synctest.Wait()
 		page, err := w.notify().History(w.t.Context(), ann, "news", social.Cut{Limit: 2})
@@ -355,7 +358,7 @@ func TestAMessageIsInItsChannelAndTheOldestGo(t *testing.T) {
 			t.Errorf("the newest are %+v", page.Items)
 		}
 		for _, f := range []store.Family{schema.FamilyChannelMessage, schema.FamilyPublished} {
-			if n := len(w.rows.Keys(f)); n < social.MaxChannelHistory || n > social.MaxChannelHistory+150 {
+			if n := len(w.rows.Keys(f)); n < social.MaxChannelHistory || n > social.MaxChannelHistory+1 {
 				t.Errorf("%d rows of family %d are kept", n, f)
 			}
 		}
