@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
-	"github.com/dgraph-io/badger/v4/table"
 
 	"grapevine/store"
 )
@@ -71,14 +70,13 @@ func (db *DB) turn(size int) (err error) {
 		return err
 	}
 	db.moving.Go(func() {
-		db.rest.end()
+		db.compactor.awaitRoom()
 		if err := move(db.badger, now.layers[0]); err != nil {
 			_ = db.fail(err) // the next commit returns it
 			return
 		}
 		db.views.moved(full.version)
-		db.badger.SetDiscardTs(db.views.oldest())
-		db.rest.allow()
+		db.compactor.wake()
 	})
 	db.journal, err = openJournal(db.dir, db.nextBuffer(full, size), full.used)
 	return errors.Join(err, full.file.Close())
@@ -105,12 +103,11 @@ func (db *DB) nextBuffer(full *journal, size int) *buffer {
 // move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is
 // sorted and has a journal already, so Badger's memory table and its log would only repeat that.
 func move(to *badger.DB, l layer) error {
-	dir := to.Opts().Dir
-	t, err := createTable(table.NewFilename(reserveFileID(levelsOf(to)), dir), buildTableOptions(to), l)
+	t, err := createTable(to, l.fill)
 	if err != nil {
 		return err
 	}
-	if err = syncDir(dir); err == nil {
+	if err = syncDir(to.Opts().Dir); err == nil {
 		err = addLevel0Table(levelsOf(to), t)
 	}
 	if err != nil {

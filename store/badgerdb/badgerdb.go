@@ -50,24 +50,24 @@ type Config struct {
 
 // DB is an engine on one directory. Create one with Open.
 type DB struct {
-	dir     string
-	log     *slog.Logger
-	badger  *badger.DB
-	journal *journal       // nil before the first commit
-	spare   *buffer        // the one before the journal's, or nil
-	moving  sync.WaitGroup // a full buffer, to Badger
-	rest    rest
-	views   *views
-	recent  *recent
-	commits *committer
-	space   *watermark
-	metrics *metrics
-	failed  atomic.Pointer[error] // a write that failed midway, or damage
-	damaged chan struct{}         // closed when damage was found
-	harmed  sync.Once
-	closing chan struct{} // ends the scrub
-	scrubs  sync.WaitGroup
-	stop    func() error // shutDown, once
+	dir       string
+	log       *slog.Logger
+	badger    *badger.DB
+	journal   *journal       // nil before the first commit
+	spare     *buffer        // the one before the journal's, or nil
+	moving    sync.WaitGroup // a full buffer, to Badger
+	compactor *compactor
+	views     *views
+	recent    *recent
+	commits   *committer
+	space     *watermark
+	metrics   *metrics
+	failed    atomic.Pointer[error] // a write that failed midway, or damage
+	damaged   chan struct{}         // closed when damage was found
+	harmed    sync.Once
+	closing   chan struct{}  // ends the workers
+	workers   sync.WaitGroup // the compactor and the scrub
+	stop      func() error   // shutDown, once
 }
 
 var _ store.Engine = (*DB)(nil)
@@ -104,17 +104,16 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err != nil {
 		return nil, errors.Join(explain(cfg.Dir, err), bdb.Close())
 	}
-	bdb.SetDiscardTs(version)
 	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), space: space, recent: new(recent), views: newViews(version)}
 	space.reserve = db.reserve
 	db.metrics = newMetrics(db)
 	if err := db.metrics.register(cfg.Metrics); err != nil {
 		return nil, errors.Join(fmt.Errorf("badgerdb: register metrics: %w", err), bdb.Close())
 	}
-	db.rest.badger = bdb
-	db.rest.allow()
+	db.compactor = newCompactor(db)
+	db.workers.Go(db.compactor.run)
 	db.commits = startCommitter(db.apply)
-	db.scrubs.Go(func() { db.runScrub(cfg.ScrubEvery, db.closing) })
+	db.workers.Go(func() { db.runScrub(cfg.ScrubEvery, db.closing) })
 	db.stop = sync.OnceValue(db.shutDown)
 	return db, nil
 }
@@ -175,22 +174,22 @@ func (db *DB) Close() error { return db.stop() }
 
 func (db *DB) shutDown() error {
 	close(db.closing)
-	db.scrubs.Wait()
+	db.workers.Wait()
 	db.commits.close()
 	db.views.close()
 	db.metrics.unregister()
-	if err := db.closeFiles(); err != nil {
+	err := db.closeFiles()
+	if err != nil && !errors.Is(err, ErrDamaged) {
 		return fmt.Errorf("badgerdb: close: %w; check that the directory is there, and can be written", err)
 	}
-	return nil
+	return err
 }
 
 // closeFiles moves the last buffer to Badger, and compacts the newest tables, so that a restart
 // removes overwritten and deleted data at the latest. It does neither on a disk that is full or has
-// failed: compacting a damaged table would hide the damage.
+// failed.
 func (db *DB) closeFiles() error {
 	db.moving.Wait()
-	db.rest.end()
 	if db.journal == nil {
 		return db.badger.Close()
 	}
@@ -198,18 +197,14 @@ func (db *DB) closeFiles() error {
 	if _, readOnly := db.space.check(); err != nil || readOnly || db.failed.Load() != nil {
 		return errors.Join(err, db.badger.Close())
 	}
-	if err := errors.Join(move(db.badger, db.journal.all()), db.badger.Close()); err != nil {
-		return err
+	if err = move(db.badger, db.journal.all()); err == nil {
+		err = removeJournals(db.dir)
 	}
-	if err := removeJournals(db.dir); err != nil {
-		return err
+	if err == nil {
+		db.views.moved(db.journal.version)
+		err = db.compact(0, nil)
 	}
-	again, err := badger.OpenManaged(db.badger.Opts().WithCompactL0OnClose(true))
-	if err != nil {
-		return err
-	}
-	again.SetDiscardTs(db.journal.version)
-	return again.Close()
+	return errors.Join(err, db.badger.Close())
 }
 
 // logger passes Badger's messages to slog. Badger's informational messages only help with

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/fb"
 	"github.com/dgraph-io/badger/v4/pb"
 	"github.com/dgraph-io/badger/v4/table"
@@ -20,12 +21,12 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// builder writes a table of one version, block by block. Badger's own makes the same bytes, as a
-// test checks, but holds all blocks in memory twice and then writes them through a memory map.
+// builder writes a table, block by block. Badger's own makes the same bytes, as a test checks, but
+// holds all blocks in memory twice and then writes them through a memory map.
 type builder struct {
 	out     *bufio.Writer // keeps the first error
 	opts    table.Options
-	version uint64
+	version uint64 // the newest
 
 	block, packed []byte
 	offsets       []uint32 // of the entries in block
@@ -37,13 +38,18 @@ type builder struct {
 	plain, stored uint32                 // bytes of all blocks
 }
 
-// createTable writes a table durably, except for its name, and opens it.
-func createTable(name string, opts table.Options, l layer) (*table.Table, error) {
+// Each value begins with flagBytes: Badger's flags, the user's, and the time of expiry. Of all these
+// the engine sets only the flag of a deletion.
+const flagBytes, deletion = 3, 1
+
+// createTable writes a table durably, except for its name, and opens it. fill adds at least one entry.
+func createTable(db *badger.DB, fill func(*builder)) (*table.Table, error) {
+	name, opts := table.NewFilename(reserveFileID(levelsOf(db)), db.Opts().Dir), buildTableOptions(db)
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	if err = writeTable(f, opts, l); err == nil {
+	if err = writeTable(f, opts, fill); err == nil {
 		err = f.Sync()
 	}
 	var mapped *z.MmapFile
@@ -56,28 +62,34 @@ func createTable(name string, opts table.Options, l layer) (*table.Table, error)
 	return table.OpenTable(mapped, opts)
 }
 
-// writeTable writes the last operation on each key of a layer, and wholeKey.
-func writeTable(w io.Writer, opts table.Options, l layer) error {
-	b := builder{
-		out: bufio.NewWriterSize(w, 256<<10), opts: opts, version: l.version,
-		index: flatbuffers.NewBuilder(4 * int(l.n)), hashes: make([]uint32, 0, l.n+1),
-	}
+func writeTable(w io.Writer, opts table.Options, fill func(*builder)) error {
+	b := &builder{out: bufio.NewWriterSize(w, 256<<10), opts: opts, index: flatbuffers.NewBuilder(256 << 10)}
+	fill(b)
+	return b.finish()
+}
+
+// fill adds the last operation on each key of a layer to a table, and wholeKey.
+func (l layer) fill(b *builder) {
+	b.hashes = slices.Grow(b.hashes, int(l.n)+1)
 	key, version := []byte{dataPrefix}, y.KeyWithTs(nil, l.version)
 	c := cursor{layer: l, step: 1}
 	for c.seek(nil); c.valid(); c.next() {
 		if c.at == 0 {
 			runtime.KeepAlive(c.touch())
 		}
+		var flags [flagBytes]byte
+		if c.now().deletes {
+			flags[0] = deletion
+		}
 		key = append(append(key[:1], l.key(c.now())...), version...)
-		b.add(key, l.value(c.now()), c.now().deletes)
+		b.add(key, flags[:], l.value(c.now()))
 	}
-	b.add(append([]byte(wholeKey), version...), nil, false)
-	return b.finish()
+	b.add(append([]byte(wholeKey), version...), make([]byte, flagBytes), nil)
 }
 
 // add appends an entry: how much of its key is that of the block's first, and how much is not; the
-// latter; Badger's flags, the user's, the time of expiry; and the value.
-func (b *builder) add(key, value []byte, deletes bool) {
+// latter, which ends with the version; the flags; and the value.
+func (b *builder) add(key, flags, value []byte) {
 	const around = 29 // what Badger reckons for the rest of the entry, and the end of the block
 	if len(b.offsets) > 0 && len(b.block)+len(key)+len(value)+4*len(b.offsets)+around > b.opts.BlockSize {
 		b.endBlock()
@@ -86,13 +98,10 @@ func (b *builder) add(key, value []byte, deletes bool) {
 	if len(b.offsets) == 0 {
 		b.base = append(b.base, key...)
 	}
-	var flags byte
-	if deletes {
-		flags = 1
-	}
+	b.version = max(b.version, y.ParseTs(key))
 	b.hashes, b.offsets = append(b.hashes, y.Hash(y.ParseKey(key))), append(b.offsets, uint32(len(b.block)))
 	block := binary.NativeEndian.AppendUint16(binary.NativeEndian.AppendUint16(b.block, uint16(shared)), uint16(len(key)-shared))
-	b.block = append(append(append(block, key[shared:]...), flags, 0, 0), value...)
+	b.block = append(append(append(block, key[shared:]...), flags...), value...)
 }
 
 func sharedBytes(a, b []byte) (n int) {

@@ -71,7 +71,7 @@ func TestATableHasTheBytesThatBadgerWouldWrite(t *testing.T) {
 			return store.BatchOp{Key: append(make([]byte, r.IntN(20)), text(20)...), Value: text(100), Delete: r.IntN(5) == 0}
 		})
 		var ours bytes.Buffer
-		if err := writeTable(&ours, opts, l); err != nil {
+		if err := writeTable(&ours, opts, l.fill); err != nil {
 			t.Fatal(err)
 		}
 		if theirs := badgersTable(opts, l); !bytes.Equal(ours.Bytes(), theirs) {
@@ -84,24 +84,25 @@ func TestATableThatCannotBeWrittenIsAnError(t *testing.T) {
 	t.Parallel()
 	r, w := io.Pipe()
 	r.CloseWithError(store.ErrNoSpace)
-	if err := writeTable(w, tableOptions(t), homes(20_000)); !errors.Is(err, store.ErrNoSpace) {
+	if err := writeTable(w, tableOptions(t), homes(1, 20_000).fill); !errors.Is(err, store.ErrNoSpace) {
 		t.Fatalf("got %v, want the error of the disk", err)
 	}
 }
 
-// homes returns a buffer with n entries of a hundred home timelines.
-func homes(n int) layer {
-	return layerOf(1, n, func(i int) store.BatchOp {
+// homes returns a buffer with the next n entries of a hundred home timelines.
+func homes(version uint64, n int) layer {
+	return layerOf(version, n, func(i int) store.BatchOp {
+		i += int(version-1) * n
 		return store.BatchOp{Key: fmt.Appendf(nil, "d%03d%026d/%026d", i%100, i%100*7919, i/100*104729), Value: fmt.Appendf(nil, "%022d", i/25)}
 	})
 }
 
 func BenchmarkTable(b *testing.B) {
-	opts, l := tableOptions(b), homes(130_000)
+	opts, l := tableOptions(b), homes(1, 130_000)
 	b.Run("ours", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			if err := writeTable(io.Discard, opts, l); err != nil {
+			if err := writeTable(io.Discard, opts, l.fill); err != nil {
 				b.Fatal(err)
 			}
 		}

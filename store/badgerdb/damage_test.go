@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/dgraph-io/badger/v4/table"
 
 	"grapevine/store"
 	"grapevine/store/badgerdb"
@@ -289,5 +292,50 @@ func checkRefusal(t *testing.T, db *badgerdb.DB, got int, err error) {
 	b.Put([]byte("k"), nil)
 	if err := db.Commit(t.Context(), b); !errors.Is(err, badgerdb.ErrDamaged) {
 		t.Errorf("a commit after it: %v", err)
+	}
+}
+
+// closeAfterWrite closes an engine whose tables are then compacted.
+func closeAfterWrite(t *testing.T, db *badgerdb.DB) error {
+	t.Helper()
+	b := new(store.Batch)
+	b.Put([]byte("another"), nil)
+	if err := db.Commit(t.Context(), b); err != nil {
+		t.Fatal(err)
+	}
+	return db.Close()
+}
+
+func TestACompactionDoesNotHideDamage(t *testing.T) {
+	t.Parallel()
+	dir := filled(t, 2000, true)
+	db, name := open(t, dir), tablesOf(t, dir)[0]
+	flip(t, name, 3000)
+	if err := closeAfterWrite(t, db); !errors.Is(err, badgerdb.ErrDamaged) || !strings.Contains(err.Error(), filepath.Base(name)) {
+		t.Errorf("closed with %v, want damage of %s", err, name)
+	}
+	db, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: dir, MinFreeBytes: 1})
+	if err == nil {
+		defer db.Close()
+		n, _ := scanned(db, false)
+		t.Errorf("opened with %d of 2000 rows", n)
+	}
+}
+
+func TestACompactionThatCannotCreateATableLosesNothing(t *testing.T) {
+	t.Parallel()
+	dir := filled(t, 2000, true)
+	db := open(t, dir)
+	last, _ := table.ParseFileID(tablesOf(t, dir)[0])
+	if err := os.Mkdir(table.NewFilename(last+2, dir), 0o700); err != nil { // the one before is the buffer's
+		t.Fatal(err)
+	}
+	if err := closeAfterWrite(t, db); !errors.Is(err, fs.ErrExist) {
+		t.Errorf("closed with %v, want the error of the file system", err)
+	}
+	db = open(t, dir)
+	defer db.Close()
+	if n, err := scanned(db, false); n != 2000 || err != nil {
+		t.Errorf("%d of 2000 rows, %v", n, err)
 	}
 }

@@ -53,10 +53,10 @@ func keysOf(t *testing.T, db *DB) (keys string) {
 // turnSlowly begins the next buffer, and holds up the move of the last until finish is called.
 func turnSlowly(t *testing.T, db *DB) (finish func()) {
 	t.Helper()
-	db.rest.mu.Lock()
+	db.compactor.mu.Lock()
 	must(t, db.turn(bufferBytes))
 	return func() {
-		db.rest.mu.Unlock()
+		db.compactor.mu.Unlock()
 		db.moving.Wait()
 	}
 }
@@ -212,23 +212,6 @@ func TestADirectoryFromBeforeJournalsOpensWhole(t *testing.T) {
 	}
 }
 
-func TestABadgerAtRestIsReadAndWakesToMakeRoomForMoves(t *testing.T) {
-	t.Parallel()
-	db, want := opened(t, t.TempDir()), ""
-	if db.rest.begin(); !db.rest.asleep {
-		t.Fatal("Badger is not at rest")
-	}
-	for i := range 2 * db.badger.Opts().NumLevelZeroTablesStall {
-		key := string(rune('A' + i))
-		puts(t, db, key)
-		if want += key; keysOf(t, db) != want {
-			t.Errorf("has %q, want %q", keysOf(t, db), want)
-		}
-		turnSlowly(t, db)()
-		db.rest.begin()
-	}
-}
-
 func TestSheddingGivesBackALargeBufferAndLosesNothing(t *testing.T) {
 	t.Parallel()
 	db := opened(t, t.TempDir())
@@ -242,15 +225,14 @@ func TestSheddingGivesBackALargeBufferAndLosesNothing(t *testing.T) {
 	before := blocks.Metrics.KeysAdded()
 	db.Shed()
 	db.moving.Wait()
-	db.rest.begin()
 	if after := blocks.Metrics.KeysAdded(); before == 0 || after != 0 {
 		t.Errorf("%d blocks were cached, and %d are", before, after)
 	}
-	if layers := db.views.latest().layers; layers != [2]layer{} || len(db.journal.data) != calmBytes || db.rest.sheds {
-		t.Errorf("holds %v and a buffer of %d bytes; still to release: %v", layers, len(db.journal.data), db.rest.sheds)
+	if layers := db.views.latest().layers; layers != [2]layer{} || len(db.journal.data) != calmBytes {
+		t.Errorf("holds %v and a buffer of %d bytes", layers, len(db.journal.data))
 	}
-	if tables := slices.Collect(tablesOf(db.badger)); len(tables) != 2 || tables[0].ID() != db.badger.Tables()[0].ID {
-		t.Errorf("%d tables were unmapped, want one of each buffer", len(tables))
+	if tables := tablesOf(db.badger, 0); len(tables) != 2 || tables[0].ID() != db.badger.Tables()[0].ID {
+		t.Errorf("%d tables, want one of each buffer", len(tables))
 	}
 	crashed := copyOf(t, db.dir)
 	puts(t, db, "c")

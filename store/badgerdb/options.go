@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,7 +54,8 @@ func badgerOptions(cfg Config) badger.Options {
 	o.NumMemtables = 2
 	o.BlockCacheSize = 16 << 20
 	o.IndexCacheSize = 8 << 20
-	o.NumCompactors = 2
+	o.NumCompactors = 0 // compactor.go compacts, and holds up moves
+	o.NumLevelZeroTablesStall = math.MaxInt
 	o.NumLevelZeroTables = 8 // these three rewrite a row less often than the defaults
 	o.BaseLevelSize = 160 << 20
 	o.LevelSizeMultiplier = 6

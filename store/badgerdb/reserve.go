@@ -7,10 +7,10 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// reserve returns how many bytes Badger may still write after commits are refused. It then
-// takes the last buffers, and goes on compacting. A compaction writes its result before
-// it removes what it has read, and two run at once: one merges all of level 0 into the base
-// level, the other a table of another level into those of the next that overlap it.
+// reserve returns how many bytes the engine may still write after commits are refused. It then
+// moves the last buffers, and goes on compacting. A compaction writes its result before
+// it removes what it has read, which a view may keep during the next. So there is room for two: one
+// of level 0 into the base level, and one of another table into those that overlap it.
 func reserve(tables []badger.TableInfo, base int) uint64 {
 	levels := map[int][]badger.TableInfo{}
 	bytesOf := map[int]uint64{}

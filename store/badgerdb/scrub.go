@@ -16,9 +16,8 @@ const (
 	scrubPause = 250 * time.Millisecond
 )
 
-// runScrub reads all tables at regular intervals until stop is closed. Without it,
-// compaction could rewrite a table with a damaged block before any reader notices: the
-// new table would be valid but lack the rows of that block.
+// runScrub reads all tables at regular intervals until stop is closed. It finds
+// damage in rows that nobody reads, while the other owners still have them.
 func (db *DB) runScrub(every time.Duration, stop <-chan struct{}) {
 	next := time.NewTimer(every)
 	defer next.Stop()

@@ -14,9 +14,8 @@ import (
 // minOpenBytes is the most that recovery may write: journals and logs, as new tables.
 const minOpenBytes = 3 * bufferBytes
 
-// watermark makes the engine read-only before the file system is full. Badger writes
-// through memory maps of sparse files: on a full disk that raises SIGBUS, which ends the
-// process.
+// watermark makes the engine read-only before the file system is full. A write that
+// fails midway would stop it until a restart, which needs space too.
 type watermark struct {
 	min     uint64                 // bytes that must be free for writes, at least
 	measure func() (uint64, error) // bytes that are free

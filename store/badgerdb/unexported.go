@@ -1,37 +1,49 @@
 package badgerdb
 
 import (
-	"iter"
 	"reflect"
+	"sync"
 	"unsafe"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/pb"
 	"github.com/dgraph-io/badger/v4/table"
 )
 
-// Badger exports no way to add a finished table, or to pause its compactors. These are the
+// Badger exports no way to add a finished table, or to replace some by others. These are the
 // functions with which it does both itself. The linker checks their names, and a test their
 // signatures, so a release of Badger that changes them cannot go unnoticed.
 
-// levels stands for a pointer to Badger's levelsController.
-type levels = unsafe.Pointer
+// These stand for pointers to Badger's levelsController, levelHandler and manifestFile.
+type (
+	levelsPointer   = unsafe.Pointer
+	levelPointer    = unsafe.Pointer
+	manifestPointer = unsafe.Pointer
+)
 
-var levelsField = fieldOf[badger.DB]("lc")
+var levelsField, manifestField = fieldOf[badger.DB]("lc"), fieldOf[badger.DB]("manifest")
 
-func levelsOf(db *badger.DB) levels {
+func levelsOf(db *badger.DB) levelsPointer {
 	return reflect.ValueOf(db).Elem().FieldByIndex(levelsField).UnsafePointer()
 }
 
-// tablesOf returns the tables of a Badger that neither compacts nor is written to.
-func tablesOf(db *badger.DB) iter.Seq[*table.Table] {
-	return func(yield func(*table.Table) bool) {
-		for _, level := range reflect.ValueOf(db).Elem().FieldByIndex(levelsField).Elem().FieldByName("levels").Seq2() {
-			for _, t := range level.Elem().FieldByName("tables").Seq2() {
-				if !yield((*table.Table)(t.UnsafePointer())) {
-					return
-				}
-			}
-		}
+func manifestOf(db *badger.DB) manifestPointer {
+	return reflect.ValueOf(db).Elem().FieldByIndex(manifestField).UnsafePointer()
+}
+
+func levelOf(db *badger.DB, n int) reflect.Value {
+	return reflect.ValueOf(db).Elem().FieldByIndex(levelsField).Elem().FieldByName("levels").Index(n)
+}
+
+// eachTable passes fn the tables of a level, which stay in it meanwhile. Those of level 0 come
+// oldest first, the others in the order of their keys.
+func eachTable(db *badger.DB, n int, fn func(*table.Table)) {
+	level := levelOf(db, n).Elem()
+	mu := (*sync.RWMutex)(level.FieldByName("RWMutex").Addr().UnsafePointer())
+	mu.RLock()
+	defer mu.RUnlock()
+	for _, t := range level.FieldByName("tables").Seq2() {
+		fn((*table.Table)(t.UnsafePointer()))
 	}
 }
 
@@ -39,15 +51,22 @@ func tablesOf(db *badger.DB) iter.Seq[*table.Table] {
 func buildTableOptions(*badger.DB) table.Options
 
 //go:linkname reserveFileID github.com/dgraph-io/badger/v4.(*levelsController).reserveFileID
-func reserveFileID(levels) uint64
+func reserveFileID(levelsPointer) uint64
 
-// addLevel0Table enters a table in the manifest, durably. It then waits while level 0 is full.
+// addLevel0Table enters a table in the manifest, durably, and then in level 0.
 //
 //go:linkname addLevel0Table github.com/dgraph-io/badger/v4.(*levelsController).addLevel0Table
-func addLevel0Table(levels, *table.Table) error
+func addLevel0Table(levelsPointer, *table.Table) error
 
-//go:linkname stopCompactions github.com/dgraph-io/badger/v4.(*DB).stopCompactions
-func stopCompactions(*badger.DB)
+// addChanges changes the manifest, durably, and whole or not at all.
+//
+//go:linkname addChanges github.com/dgraph-io/badger/v4.(*manifestFile).addChanges
+func addChanges(manifestPointer, []*pb.ManifestChange, badger.Options) error
 
-//go:linkname startCompactions github.com/dgraph-io/badger/v4.(*DB).startCompactions
-func startCompactions(*badger.DB)
+// replaceTables changes a level other than 0. The files of the old tables go with their last reader.
+//
+//go:linkname replaceTables github.com/dgraph-io/badger/v4.(*levelHandler).replaceTables
+func replaceTables(l levelPointer, old, added []*table.Table) error
+
+//go:linkname deleteTables github.com/dgraph-io/badger/v4.(*levelHandler).deleteTables
+func deleteTables(levelPointer, []*table.Table) error

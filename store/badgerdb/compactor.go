@@ -1,0 +1,97 @@
+package badgerdb
+
+import (
+	"errors"
+	"sync"
+	"time"
+)
+
+const (
+	// mostLevel0 is the number of tables in level 0 from which moves wait for the compactor: a read
+	// looks into each.
+	mostLevel0 = 15
+	// compactAgain is the pause after a compaction whose tables could not be written.
+	compactAgain = 5 * time.Second
+)
+
+// compactor runs the compactions of an engine, one at a time.
+type compactor struct {
+	db    *DB
+	added chan struct{} // a table, to level 0
+
+	mu      sync.Mutex
+	drained sync.Cond // level 0 has become smaller, or the compactor has ended
+	ended   bool
+}
+
+func newCompactor(db *DB) *compactor {
+	c := &compactor{db: db, added: make(chan struct{}, 1)}
+	c.drained.L = &c.mu
+	return c
+}
+
+// run compacts what is due, until the engine closes or fails.
+func (c *compactor) run() {
+	defer c.tell(true)
+	for c.db.failed.Load() == nil {
+		var again <-chan time.Time
+		if level, due := fullestLevel(c.db.badger); due {
+			err := c.db.compact(level, c.db.closing)
+			if c.tell(false); err == nil {
+				continue
+			}
+			if errors.Is(err, errStopped) || c.db.failed.Load() != nil {
+				return
+			}
+			c.db.log.Warn("tables cannot be compacted: nothing is lost, but writes will stall", "dir", c.db.dir, "error", err,
+				"do", "check the free space, and the limit of open files")
+			again = time.After(compactAgain)
+		}
+		select {
+		case <-c.added:
+		case <-again:
+		case <-c.db.closing:
+			return
+		}
+	}
+}
+
+func (c *compactor) tell(ended bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.ended = ended
+	c.drained.Broadcast()
+}
+
+// awaitRoom returns when level 0 may get another table.
+func (c *compactor) awaitRoom() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.ended && len(tablesOf(c.db.badger, 0)) >= mostLevel0 {
+		c.drained.Wait()
+	}
+}
+
+// wake says that level 0 has got a table.
+func (c *compactor) wake() {
+	select {
+	case c.added <- struct{}{}:
+	default:
+	}
+}
+
+// compact runs the compaction of a level that has tables. It gives up once stop is closed.
+func (db *DB) compact(level int, stop <-chan struct{}) error {
+	c := plan(db.badger, level)
+	tables, err := c.write(db.views.oldest(), stop)
+	if errors.Is(err, errUnreadable) {
+		return db.damage(err)
+	}
+	if err != nil {
+		return err
+	}
+	if err := c.install(tables); err != nil {
+		return db.fail(err)
+	}
+	return nil
+}
