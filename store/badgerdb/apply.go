@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
+	"golang.org/x/sys/unix"
 
 	"grapevine/store"
 )
@@ -59,27 +60,55 @@ func (db *DB) fail(cause error) error {
 
 // turn begins the next buffer, and moves the full one to Badger meanwhile. It first waits for
 // the one before, so writers go no faster than Badger.
-func (db *DB) turn(size int) (err error) {
+func (db *DB) turn(size int) error {
 	db.moving.Wait()
 	if failure := db.failed.Load(); failure != nil {
 		return *failure
 	}
 	full, now := db.journal, db.views.latest()
 	if full == nil {
-		db.journal, err = openJournal(db.dir, newBuffer(now.version+1, make([]byte, calmBytes)), 0)
-		return err
+		return db.begin(newBuffer(now.version+1, make([]byte, calmBytes)), 0)
 	}
 	db.moving.Go(func() {
 		db.compactor.awaitRoom()
-		if err := move(db.badger, now.layers[0]); err != nil {
+		if err := db.patiently(func() error { return move(db.badger, now.layers[0]) }); err != nil {
 			_ = db.fail(err) // the next commit returns it
 			return
 		}
 		db.views.moved(full.version)
 		db.compactor.wake()
 	})
-	db.journal, err = openJournal(db.dir, db.nextBuffer(full, size), full.used)
-	return errors.Join(err, full.file.Close())
+	return errors.Join(full.file.Close(), db.begin(db.nextBuffer(full, size), full.used))
+}
+
+// begin makes an empty buffer the one that is written to.
+func (db *DB) begin(b *buffer, previous int) error {
+	return db.patiently(func() (err error) {
+		db.journal, err = openJournal(db.dir, b, previous)
+		return err
+	})
+}
+
+// openAgain is the pause after a file could not be opened for lack of a descriptor.
+const openAgain = 100 * time.Millisecond
+
+// patiently repeats a step while it fails for lack of a file descriptor, until the engine closes. Unlike
+// a failed write, that leaves no doubt about what is on disk.
+func (db *DB) patiently(step func() error) error {
+	for first := true; ; first = false {
+		err := step()
+		if !errors.Is(err, unix.EMFILE) && !errors.Is(err, unix.ENFILE) {
+			return err
+		}
+		if first {
+			db.log.Warn("writes wait for a file descriptor", "error", err, "do", "raise the limit of open files (ulimit -Hn)")
+		}
+		select {
+		case <-time.After(openAgain):
+		case <-db.closing:
+			return err
+		}
+	}
 }
 
 // loadedWithin is the time in which the buffers of an engine under load fill.
@@ -107,10 +136,10 @@ func move(to *badger.DB, l layer) error {
 	if err != nil {
 		return err
 	}
-	if err = syncDir(to.Opts().Dir); err == nil {
-		err = addLevel0Table(levelsOf(to), t)
+	if err := syncDir(to.Opts().Dir); err != nil {
+		return errors.Join(err, t.DecrRef())
 	}
-	if err != nil {
+	if err := addLevel0Table(levelsOf(to), t); err != nil {
 		return errors.Join(err, t.Close(-1)) // the file stays, since the manifest may name it
 	}
 	return t.DecrRef()
