@@ -88,6 +88,7 @@ type Node struct {
 	caches   atomic.Pointer[[]store.Invalidator]
 	stopping atomic.Bool
 	draining atomic.Bool // not ready, but still serving
+	crowded  atomic.Bool // the API has too many connections
 }
 
 // Assemble creates a node from deps and starts everything except the HTTP server. Closing
@@ -369,6 +370,8 @@ func (n *Node) Left() bool {
 // waits for requests in flight.
 func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
 	server := httpapi.Server(http.HandlerFunc(n.answer), n.log)
+	sparing := &sparingListener{Listener: api, log: n.log, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
+	server.ConnState = sparing.track
 	listeners := []net.Listener{api}
 	if admin != nil {
 		listeners = append(listeners, admin)
@@ -381,8 +384,9 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 	}
 	failed := make(chan error, len(listeners))
 	var serving sync.WaitGroup
-	for _, l := range listeners {
-		serving.Go(func() { failed <- server.Serve(l) })
+	serving.Go(func() { failed <- server.Serve(sparing) })
+	if admin != nil {
+		serving.Go(func() { failed <- server.Serve(admin) })
 	}
 	defer serving.Wait()
 	announced := until(func(ctx context.Context) { n.announceReady(ctx, ready) })
@@ -448,10 +452,10 @@ func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-ch
 	return nil
 }
 
-// answer serves a request. While the node drains, it closes the connection after the
-// reply, so that the client's next request does not fail on it.
+// answer serves a request. While the node drains, or has too many connections, it closes the
+// connection after the reply, so that the client's next request does not fail on it.
 func (n *Node) answer(w http.ResponseWriter, r *http.Request) {
-	if n.draining.Load() {
+	if n.draining.Load() || n.crowded.Load() {
 		w.Header().Set("Connection", "close")
 	}
 	n.handler.ServeHTTP(w, r)

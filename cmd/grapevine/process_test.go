@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"grapevine/node/config"
@@ -31,9 +32,15 @@ type started struct {
 // startNode starts a node on free ports, waits until it is ready, and ends it with the test.
 func startNode(t *testing.T, program string, flags ...string) started {
 	t.Helper()
+	return startCommand(t, []string{program}, flags...)
+}
+
+// startCommand is startNode for a command that runs the program.
+func startCommand(t *testing.T, command []string, flags ...string) started {
+	t.Helper()
 	n := started{data: filepath.Join(t.TempDir(), "data")}
-	n.cmd = exec.Command(program, append([]string{"node", "--data", n.data,
-		"--http", "127.0.0.1:0", "--p2p", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, flags...)...)
+	n.cmd = exec.Command(command[0], slices.Concat(command[1:], []string{"node", "--data", n.data,
+		"--http", "127.0.0.1:0", "--p2p", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, flags)...)
 	stdout, err := n.cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
