@@ -314,7 +314,7 @@ func (m *Machine) keepConnected(ctx context.Context) {
 //
 // The error wraps swim.ErrIdentityInUse if another process has been running for longer
 // with this node's identity, and badgerdb.ErrDamaged if a file in the data directory is
-// damaged.
+// damaged. A write that failed midway ends the node too.
 func (m *Machine) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -323,7 +323,8 @@ func (m *Machine) Run(ctx context.Context) error {
 		case <-m.swim.Displaced():
 			m.log.Error("this node ends", "error", m.swim.DisplacedBy())
 			cancel(errUnfit)
-		case <-m.engine.Damaged(): // it has logged why
+		case <-m.engine.Failed():
+			m.log.Error("this node ends", "error", m.engine.Err())
 			cancel(errUnfit)
 		case <-watch.Done():
 		}

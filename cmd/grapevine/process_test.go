@@ -7,8 +7,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"grapevine/node/client"
 	"grapevine/node/config"
 )
 
@@ -60,4 +63,38 @@ func startCommand(t *testing.T, command []string, flags ...string) started {
 		t.Fatalf("the node said %s: %v", lines.Text(), err)
 	}
 	return n
+}
+
+func TestANodeWhoseDiskFailsEndsAndARestartRecoversIt(t *testing.T) {
+	t.Parallel()
+	program := build(t)
+	n := startNode(t, program, "--posts-per-minute", "0")
+	next := filepath.Join(n.data, "store", "JOURNAL0") // the first is JOURNAL1
+	if err := os.Mkdir(next, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	c := client.New("http://" + n.HTTP)
+	me, err := c.SignUp(t.Context(), newcomer())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, last := c.With(client.WithToken(me.Session.Token)), ""
+	for range 20_000 {
+		post, err := c.Post(t.Context(), client.NewPost{Text: strings.Repeat("word ", 100)})
+		if err != nil {
+			break
+		}
+		last = post.ID
+	}
+	defer time.AfterFunc(patience, func() { _ = n.cmd.Process.Kill() }).Stop()
+	if err := n.cmd.Wait(); n.cmd.ProcessState.ExitCode() != 1 {
+		t.Fatalf("the node ended with %v, want status 1", err)
+	}
+	if err := os.Remove(next); err != nil {
+		t.Fatal(err)
+	}
+	again := client.New("http://" + startNode(t, program, "--data", n.data).HTTP)
+	if _, err := again.GetPost(t.Context(), last); err != nil {
+		t.Errorf("the last acknowledged post: %v", err)
+	}
 }

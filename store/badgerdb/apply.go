@@ -25,8 +25,8 @@ const (
 // apply makes a group of batches durable with one sync. The committer makes one call at a
 // time.
 func (db *DB) apply(group []*store.Batch) error {
-	if failure := db.failed.Load(); failure != nil {
-		return *failure
+	if err := db.Err(); err != nil {
+		return err
 	}
 	if _, readOnly := db.space.check(); readOnly {
 		return store.ErrNoSpace
@@ -55,15 +55,16 @@ func (db *DB) apply(group []*store.Batch) error {
 func (db *DB) fail(cause error) error {
 	err := fmt.Errorf("badgerdb: a write failed midway, restart the node to recover: %w", cause)
 	db.failed.CompareAndSwap(nil, &err)
-	return *db.failed.Load()
+	db.halt()
+	return db.Err()
 }
 
 // turn begins the next buffer, and moves the full one to Badger meanwhile. It first waits for
 // the one before, so writers go no faster than Badger.
 func (db *DB) turn(size int) error {
 	db.moving.Wait()
-	if failure := db.failed.Load(); failure != nil {
-		return *failure
+	if err := db.Err(); err != nil {
+		return err
 	}
 	full, now := db.journal, db.views.latest()
 	if full == nil {

@@ -63,7 +63,9 @@ type DB struct {
 	space     *watermark
 	metrics   *metrics
 	failed    atomic.Pointer[error] // a write that failed midway, or damage
-	damaged   chan struct{}         // closed when damage was found
+	halted    chan struct{}         // closed once failed is set
+	halt      func()
+	damaged   chan struct{} // closed when damage was found
 	harmed    sync.Once
 	closing   chan struct{}  // ends the workers
 	workers   sync.WaitGroup // the compactor and the scrub
@@ -105,6 +107,8 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 		return nil, errors.Join(explain(cfg.Dir, err), bdb.Close())
 	}
 	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), space: space, recent: new(recent), views: newViews(version)}
+	db.halted = make(chan struct{})
+	db.halt = sync.OnceFunc(func() { close(db.halted) })
 	space.reserve = db.reserve
 	db.metrics = newMetrics(db)
 	if err := db.metrics.register(cfg.Metrics); err != nil {
@@ -121,7 +125,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 // View implements store.Engine. It does not wait for commits in progress. Once damage has
 // been found, it returns an error that wraps ErrDamaged.
 func (db *DB) View(fn func(store.Snapshot) error) error {
-	if err := db.Err(); err != nil {
+	if err := db.harm(); err != nil {
 		return err
 	}
 	now, ok := db.views.enter()
@@ -148,6 +152,19 @@ func (db *DB) Commit(ctx context.Context, b *store.Batch) error {
 		}
 	}
 	return db.commits.commit(ctx, b)
+}
+
+// Failed returns a channel that is closed when a write has failed midway, or damage was found. From
+// then on the engine refuses writes, and after damage reads too. The process should end, so that other
+// nodes serve in its place.
+func (db *DB) Failed() <-chan struct{} { return db.halted }
+
+// Err returns why the engine has failed, nil if it has not.
+func (db *DB) Err() error {
+	if failure := db.failed.Load(); failure != nil {
+		return *failure
+	}
+	return nil
 }
 
 // MaxBatch implements store.Engine: 768 KiB.
@@ -194,7 +211,7 @@ func (db *DB) closeFiles() error {
 		return db.badger.Close()
 	}
 	err := db.journal.file.Close()
-	if _, readOnly := db.space.check(); err != nil || readOnly || db.failed.Load() != nil {
+	if _, readOnly := db.space.check(); err != nil || readOnly || db.Err() != nil {
 		return errors.Join(err, db.badger.Close())
 	}
 	if err = move(db.badger, db.journal.all()); err == nil {

@@ -33,14 +33,14 @@ func newCompactor(db *DB) *compactor {
 // run compacts what is due, until the engine closes or fails.
 func (c *compactor) run() {
 	defer c.tell(true)
-	for c.db.failed.Load() == nil {
+	for c.db.Err() == nil {
 		var again <-chan time.Time
 		if level, due := fullestLevel(c.db.badger); due {
 			err := c.db.compact(level, c.db.closing)
 			if c.tell(false); err == nil {
 				continue
 			}
-			if errors.Is(err, errStopped) || c.db.failed.Load() != nil {
+			if errors.Is(err, errStopped) || c.db.Err() != nil {
 				return
 			}
 			c.db.log.Warn("tables cannot be compacted: nothing is lost, but writes will stall", "dir", c.db.dir, "error", err,

@@ -19,13 +19,8 @@ var ErrDamaged = errors.New("the data directory is damaged")
 const remedy = "move it away and start again with --join and the gossip address of another node: " +
 	"the node comes back empty and copies its data from the others; one that has no others needs a backup (grapevine restore)"
 
-// Damaged returns a channel that is closed when damage is found while the engine runs.
-// From then on the engine refuses all calls, and Err returns the reason. The process
-// should end, so that nodes with intact data serve in its place.
-func (db *DB) Damaged() <-chan struct{} { return db.damaged }
-
-// Err returns the damage that was found, nil if there is none.
-func (db *DB) Err() error {
+// harm returns the damage that was found, nil if there is none.
+func (db *DB) harm() error {
 	select {
 	case <-db.damaged:
 		return *db.failed.Load()
@@ -44,9 +39,10 @@ func (db *DB) damage(cause error) error {
 		err := fmt.Errorf("badgerdb: %s: %w; %s: %w", db.dir, ErrDamaged, remedy, cause)
 		db.failed.Store(&err)
 		close(db.damaged)
+		db.halt()
 		db.log.Error("the data directory is damaged: the engine refuses everything", "dir", db.dir, "error", cause, "do", remedy)
 	})
-	return db.Err()
+	return db.harm()
 }
 
 // culprit returns an error that names the damaged file, nil if none is found. It reads
@@ -79,7 +75,7 @@ func (db *DB) recovered(calling *bool, err *error) {
 // about which Badger panics again.
 func (db *DB) discard(txn *badger.Txn) {
 	defer func() {
-		if p := recover(); p != nil && db.Err() == nil {
+		if p := recover(); p != nil && db.harm() == nil {
 			panic(p)
 		}
 	}()

@@ -226,7 +226,7 @@ func TestDamageThatNobodyReadsIsFoundByTheScrub(t *testing.T) {
 	defer db.Close()
 	flip(t, tablesOf(t, dir)[0], 3000)
 	select {
-	case <-db.Damaged():
+	case <-db.Failed():
 	case <-time.After(30 * time.Second):
 		t.Fatal("not found")
 	}
@@ -281,7 +281,7 @@ func checkRefusal(t *testing.T, db *badgerdb.DB, got int, err error) {
 		t.Errorf("%d rows and %v, want damage of a table", got, err)
 	}
 	select {
-	case <-db.Damaged():
+	case <-db.Failed():
 	default:
 		t.Error("nobody is told")
 	}
