@@ -1,33 +1,28 @@
 package node
 
 import (
-	"errors"
 	"log/slog"
 	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
-	// spareDescriptors is how many file descriptors the API leaves to storage, peers and operators,
-	// unless that is more than an eighth of all.
-	spareDescriptors = 1024
 	// idleEnough is how long a client must have been silent to lose its connection to another.
 	idleEnough = 5 * time.Second
 	// roomAgain is the pause before looking for room again.
 	roomAgain = 50 * time.Millisecond
 )
 
-// sparingListener accepts no connection that would take one of the spare descriptors. To make room it
+// sparingListener accepts no connection while there is no room for it. To make some it
 // closes idle connections, and then has busy ones closed after their next reply. New clients wait
 // meanwhile.
 type sparingListener struct {
 	net.Listener
 	log     *slog.Logger
+	room    func() bool  // see Deps
 	crowded *atomic.Bool // replies should close their connections
 	closed  atomic.Bool
 	warned  time.Time
@@ -49,12 +44,12 @@ func (l *sparingListener) track(c net.Conn, state http.ConnState) {
 
 // Accept implements net.Listener.
 func (l *sparingListener) Accept() (net.Conn, error) {
-	for !l.closed.Load() && !descriptorsLeft() {
+	for l.room != nil && !l.closed.Load() && !l.room() {
 		if time.Since(l.warned) > time.Minute {
 			l.warned = time.Now()
 			l.log.Warn("few file descriptors are left: connections are closed to make room", "do", "raise the limit of open files (ulimit -Hn)")
 		}
-		if l.closeIdle(); !descriptorsLeft() {
+		if l.closeIdle(); !l.room() {
 			l.crowded.Store(true)
 			time.Sleep(roomAgain)
 			l.crowded.Store(false)
@@ -82,16 +77,4 @@ func (l *sparingListener) closeIdle() {
 	for _, c := range silent {
 		_ = c.Close() // its goroutine notices, and has it forgotten
 	}
-}
-
-// descriptorsLeft reports whether the next file descriptor is not a spare one. The system hands out
-// the lowest that is free.
-func descriptorsLeft() bool {
-	next, err := unix.FcntlInt(uintptr(unix.Stderr), unix.F_DUPFD_CLOEXEC, 0)
-	if err != nil {
-		return !errors.Is(err, unix.EMFILE)
-	}
-	defer unix.Close(next)
-	var limit unix.Rlimit
-	return unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil || uint64(next) < limit.Cur-min(spareDescriptors, limit.Cur/8)
 }

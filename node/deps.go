@@ -60,6 +60,8 @@ type Deps struct {
 	// Block cuts the node off from all peers for which blocked returns true. Nil means
 	// that faults cannot be injected.
 	Block func(blocked func(p2p.NodeID) bool)
+	// Room reports whether the API may accept another connection; nil means always.
+	Room func() bool
 	// Router selects the replicas to ask; nil means by health.
 	Router replica.Router
 	// Now is the wall clock; nil means time.Now.

@@ -370,7 +370,7 @@ func (n *Node) Left() bool {
 // waits for requests in flight.
 func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
 	server := httpapi.Server(http.HandlerFunc(n.answer), n.log)
-	sparing := &sparingListener{Listener: api, log: n.log, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
+	sparing := &sparingListener{Listener: api, log: n.log, room: n.deps.Room, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
 	server.ConnState = sparing.track
 	listeners := []net.Listener{api}
 	if admin != nil {
