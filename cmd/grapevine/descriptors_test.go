@@ -17,6 +17,9 @@ import (
 )
 
 func TestMoreClientsThanFileDescriptorsAreAllServed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a process")
+	}
 	t.Parallel()
 	const descriptors, clients = 256, 300
 	limited := filepath.Join(t.TempDir(), "limited")

@@ -66,6 +66,9 @@ func startCommand(t *testing.T, command []string, flags ...string) started {
 }
 
 func TestANodeWhoseDiskFailsEndsAndARestartRecoversIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a process")
+	}
 	t.Parallel()
 	program := build(t)
 	n := startNode(t, program, "--posts-per-minute", "0")
