@@ -35,6 +35,7 @@ func (db *DB) apply(group []*store.Batch) error {
 	for _, batch := range group {
 		size += batch.Size()
 	}
+	db.compactor.pace(size)
 	if db.journal == nil || !db.journal.fits(size) {
 		if err := db.turn(bufferBytes); err != nil {
 			return db.fail(err)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/table"
@@ -237,7 +239,7 @@ func TestAnOpenViewOutlastsCompactions(t *testing.T) {
 
 func TestAMoveWaitsForRoomUnlessTheEngineCloses(t *testing.T) {
 	t.Parallel()
-	db := &DB{badger: smallTree(t, t.TempDir()), views: newViews(mostLevel0)}
+	db := &DB{badger: smallTree(t, t.TempDir()), views: newViews(mostLevel0), log: slog.New(slog.DiscardHandler)}
 	for version := range uint64(mostLevel0) {
 		must(t, move(db.badger, homes(version+1, 10)))
 	}
@@ -255,6 +257,49 @@ func TestAMoveWaitsForRoomUnlessTheEngineCloses(t *testing.T) {
 		end()
 		db.workers.Wait()
 	}
+}
+
+func TestWritersSlowDownBeforeLevel0IsFull(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := make(lines, 2)
+		db, err := Open(t.Context(), Config{Dir: t.TempDir(), MinFreeBytes: 1, Log: slog.New(slog.NewTextHandler(log, nil))})
+		must(t, err)
+		defer func() { must(t, db.Close()) }()
+		synctest.Wait()
+		rouse := db.compactor.added
+		db.compactor.added = nil // it learns of no table
+		var b store.Batch
+		b.Put([]byte("k"), make([]byte, 256<<10))
+		timeOf1MiB := func() time.Duration {
+			var start time.Time
+			for i := range 3 + 4 { // the first may use what was saved up
+				if i == 3 {
+					start = time.Now()
+				}
+				must(t, db.Commit(t.Context(), &b))
+			}
+			return time.Since(start)
+		}
+		want := map[int]time.Duration{11: time.Second / 16, 12: time.Second / 8, 13: time.Second / 4, 14: time.Second / 2, 15: time.Second}
+		for tables := range mostLevel0 + 1 {
+			if took := timeOf1MiB(); (took - want[tables]).Abs() > want[tables]/100 {
+				t.Errorf("with %d tables in level 0, 1 MiB takes %v, want %v", tables, took, want[tables])
+			}
+			if tables < mostLevel0 {
+				must(t, db.turn(calmBytes))
+				db.moving.Wait()
+			}
+		}
+		if len(log) != 1 || !strings.Contains(<-log, "writes are slowed") {
+			t.Error("the operator is not told, once")
+		}
+		rouse <- struct{}{}
+		synctest.Wait()
+		if took := timeOf1MiB(); took != 0 {
+			t.Errorf("after the compaction, 1 MiB takes %v", took)
+		}
+	})
 }
 
 // lines is a log that drops what its channel has no room for.

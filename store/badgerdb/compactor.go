@@ -4,12 +4,17 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"golang.org/x/time/rate"
 )
 
 const (
 	// mostLevel0 is the number of tables in level 0 from which moves wait for the compactor: a read
 	// looks into each.
 	mostLevel0 = 15
+	// With slowLevel0 tables in level 0, commits are held to slowBytes a second, and with each further
+	// table to half as many. That stretches the way to mostLevel0 over a minute and a half.
+	slowLevel0, slowBytes = 11, 16 << 20
 	// compactAgain is the pause after a compaction whose tables could not be written.
 	compactAgain = 5 * time.Second
 )
@@ -18,6 +23,7 @@ const (
 type compactor struct {
 	db    *DB
 	added chan struct{} // a table, to level 0
+	brake *rate.Limiter // of the bytes of commits
 
 	mu      sync.Mutex
 	drained sync.Cond // level 0 has become smaller, or the compactor has ended
@@ -25,7 +31,7 @@ type compactor struct {
 }
 
 func newCompactor(db *DB) *compactor {
-	c := &compactor{db: db, added: make(chan struct{}, 1)}
+	c := &compactor{db: db, added: make(chan struct{}, 1), brake: rate.NewLimiter(rate.Inf, maxBatch)}
 	c.drained.L = &c.mu
 	return c
 }
@@ -61,6 +67,25 @@ func (c *compactor) tell(ended bool) {
 	defer c.mu.Unlock()
 	c.ended = ended
 	c.drained.Broadcast()
+	c.adjust()
+}
+
+// adjust sets the brake by the size of level 0. The caller holds mu.
+func (c *compactor) adjust() {
+	limit := rate.Inf
+	if over := min(len(tablesOf(c.db.badger, 0)), mostLevel0) - slowLevel0; over >= 0 && !c.ended {
+		limit = rate.Limit(int(slowBytes) >> over)
+		if c.brake.Limit() == rate.Inf {
+			c.db.log.Warn("writes are slowed until compaction has caught up", "dir", c.db.dir, "do", "if that recurs, add nodes or use faster disks")
+		}
+	}
+	c.brake.SetLimit(limit)
+}
+
+// pace holds up a group of commits while compaction is behind, for less than a second.
+func (c *compactor) pace(bytes int) {
+	now := time.Now()
+	time.Sleep(c.brake.ReserveN(now, bytes).DelayFrom(now))
 }
 
 // awaitRoom returns when level 0 may get another table.
@@ -74,6 +99,9 @@ func (c *compactor) awaitRoom() {
 
 // wake says that level 0 has got a table.
 func (c *compactor) wake() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.adjust()
 	select {
 	case c.added <- struct{}{}:
 	default:
