@@ -91,22 +91,31 @@ func (db *DB) begin(b *buffer, previous int) error {
 	})
 }
 
-// openAgain is the pause after a file could not be opened for lack of a descriptor.
-const openAgain = 100 * time.Millisecond
+// errInDoubt marks a failure after which only reopening tells what the manifest has.
+var errInDoubt = errors.New("the manifest cannot be written")
 
-// patiently repeats a step while it fails for lack of a file descriptor, until the engine closes. Unlike
-// a failed write, that leaves no doubt about what is on disk.
+// patiently repeats a step while it fails for lack of a file descriptor or of space, until the engine
+// closes. The step begins its file anew, so unlike a failed commit it leaves no doubt about what is on disk.
 func (db *DB) patiently(step func() error) error {
 	for first := true; ; first = false {
+		var what, remedy string
+		var pause time.Duration
 		err := step()
-		if !errors.Is(err, unix.EMFILE) && !errors.Is(err, unix.ENFILE) {
+		switch {
+		case errors.Is(err, errInDoubt):
+			return err
+		case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE):
+			what, remedy, pause = "a file descriptor", "raise the limit of open files (ulimit -Hn)", 100*time.Millisecond
+		case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
+			what, remedy, pause = "space", "make room on the file system", time.Second
+		default:
 			return err
 		}
 		if first {
-			db.log.Warn("writes wait for a file descriptor", "error", err, "do", "raise the limit of open files (ulimit -Hn)")
+			db.log.Warn("writes wait for "+what, "error", err, "do", remedy)
 		}
 		select {
-		case <-time.After(openAgain):
+		case <-time.After(pause):
 		case <-db.closing:
 			return err
 		}
@@ -142,7 +151,7 @@ func move(to *badger.DB, l layer) error {
 		return errors.Join(err, t.DecrRef())
 	}
 	if err := addLevel0Table(levelsOf(to), t); err != nil {
-		return errors.Join(err, t.Close(-1)) // the file stays, since the manifest may name it
+		return errors.Join(fmt.Errorf("%w: %w", errInDoubt, err), t.Close(-1)) // the file stays, since the manifest may name it
 	}
 	return t.DecrRef()
 }

@@ -17,25 +17,9 @@ import (
 	"grapevine/store/badgerdb"
 )
 
-// smallDisk mounts a file system of the given size, or skips the test where that is not
-// allowed.
-func smallDisk(t *testing.T, size string) string {
-	t.Helper()
-	dir := t.TempDir()
-	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-		t.Skip("only root may mount a small disk: ", err)
-	}
-	t.Cleanup(func() {
-		if err := unix.Unmount(dir, 0); err != nil {
-			t.Error(err)
-		}
-	})
-	return dir
-}
-
 func TestADiskThatFillsUpIsReadAndIsWrittenAgainWhenThereIsSpace(t *testing.T) {
 	t.Parallel()
-	disk := smallDisk(t, "160m")
+	disk := badgerdb.SmallDisk(t, "160m")
 	db, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: filepath.Join(disk, "data"), MinFreeBytes: 32 << 20})
 	if err != nil {
 		t.Fatal(err)
@@ -89,7 +73,7 @@ func TestADiskThatFillsUpIsReadAndIsWrittenAgainWhenThereIsSpace(t *testing.T) {
 // what compactions need is kept free.
 func TestADiskFullOfAcknowledgedWritesKeepsThemAll(t *testing.T) {
 	t.Parallel()
-	disk := smallDisk(t, "360m")
+	disk := badgerdb.SmallDisk(t, "360m")
 	ballast, err := os.Create(filepath.Join(disk, "ballast"))
 	if err != nil {
 		t.Fatal(err)
