@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/pb"
@@ -13,8 +14,8 @@ import (
 	"github.com/dgraph-io/badger/v4/y"
 )
 
-// maxOverlap is how many tables of the next level a new table may span, so that compacting it in
-// turn is a bounded piece of work.
+// maxOverlap is how many tables of the next level a new table may span, or several that are compacted
+// together, so that a compaction is a bounded piece of work.
 const maxOverlap = 12
 
 var (
@@ -40,15 +41,15 @@ func fullestLevel(db *badger.DB) (level int, due bool) {
 	return l.Level, l.Score >= 1
 }
 
-// plan returns the compaction of a level that has tables: all of level 0 into the base level, or the
-// oldest table of another into the next.
+// plan returns the compaction of a level that has tables: all of level 0 into the base level, or some
+// tables of another into the next.
 func plan(db *badger.DB, from int) *compaction {
 	levels := db.Levels()
 	c := &compaction{badger: db, from: from, to: from + 1, upper: tablesOf(db, from), bottom: true}
 	if from == 0 {
 		c.to = slices.IndexFunc(levels, func(l badger.LevelInfo) bool { return l.IsBaseLevel })
 	} else {
-		c.upper = []*table.Table{slices.MinFunc(c.upper, func(a, b *table.Table) int { return cmp.Compare(a.MaxVersion(), b.MaxVersion()) })}
+		c.upper = inTurn(c.upper, tablesOf(db, c.to))
 	}
 	c.lower, c.tableBytes = among(tablesOf(db, c.to), c.upper), levels[c.to].TargetFileSize
 	for n := len(levels) - 1; n > c.to; n-- {
@@ -58,21 +59,35 @@ func plan(db *badger.DB, from int) *compaction {
 	return c
 }
 
+// inTurn returns the tables of a level that follow the keys which were last compacted into the next
+// level. Going round the keys finds them where most have collected, for the same work in the next level.
+func inTurn(level, next []*table.Table) []*table.Table {
+	if len(next) > 0 {
+		done := y.ParseKey(slices.MaxFunc(next, func(a, b *table.Table) int { return cmp.Compare(a.ID(), b.ID()) }).Biggest())
+		level = level[max(0, slices.IndexFunc(level, func(t *table.Table) bool { return bytes.Compare(y.ParseKey(t.Biggest()), done) > 0 })):]
+	}
+	n := min(len(level), maxOverlap)
+	for n > 1 && len(among(next, level[:n])) > maxOverlap {
+		n--
+	}
+	return level[:n]
+}
+
 func tablesOf(db *badger.DB, level int) (tables []*table.Table) {
 	eachTable(db, level, func(t *table.Table) { tables = append(tables, t) })
 	return tables
 }
 
-// among returns the tables of a level that have keys between the least and the greatest of others.
+// among returns the tables of a level after 0 that have keys between the least and the greatest of others.
 func among(level, others []*table.Table) []*table.Table {
 	var ends [][]byte
 	for _, t := range others {
 		ends = append(ends, y.ParseKey(t.Smallest()), y.ParseKey(t.Biggest()))
 	}
 	least, greatest := slices.MinFunc(ends, bytes.Compare), slices.MaxFunc(ends, bytes.Compare)
-	return slices.DeleteFunc(level, func(t *table.Table) bool {
-		return bytes.Compare(y.ParseKey(t.Biggest()), least) < 0 || bytes.Compare(y.ParseKey(t.Smallest()), greatest) > 0
-	})
+	first := sort.Search(len(level), func(i int) bool { return bytes.Compare(y.ParseKey(level[i].Biggest()), least) >= 0 })
+	end := sort.Search(len(level), func(i int) bool { return bytes.Compare(y.ParseKey(level[i].Smallest()), greatest) > 0 })
+	return level[first:end]
 }
 
 // write returns the new tables, which are durable and have what the views from version oldest on can
@@ -102,16 +117,22 @@ func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table
 	return tables, nil
 }
 
-// fill adds the next entries to a table. The versions of a key stay together.
+// fill adds the next entries to a table. The versions of a key stay together. A table ends where
+// one of the next level does, unless that doubles its size: one that two tables reach into is
+// rewritten for each.
 func (c *compaction) fill(b *builder, m *merge) {
 	for spanned := 0; m.valid(); m.next() {
 		key, value := m.entry()
+		full := 2 * c.tableBytes
 		for ; len(c.below) > 0 && y.CompareKeys(c.below[0].Biggest(), key) < 0; c.below = c.below[1:] {
-			spanned++
+			spanned, full = spanned+1, c.tableBytes
+		}
+		if len(c.below) == 0 {
+			full = c.tableBytes
 		}
 		if len(b.hashes) == 0 {
 			spanned = 0
-		} else if m.newKey && (int64(b.stored) >= c.tableBytes || spanned >= maxOverlap) {
+		} else if m.newKey && (int64(b.stored) >= full || spanned >= maxOverlap) {
 			return
 		}
 		b.add(key, value[:flagBytes], value[flagBytes:])

@@ -198,27 +198,71 @@ func TestAVersionThatTwoTablesHaveIsKeptOnce(t *testing.T) {
 	}
 }
 
-func TestANewTableSpansFewOfTheNextLevel(t *testing.T) {
+func TestANewTableSpansFewOfTheNextLevelAndEndsWithOne(t *testing.T) {
 	t.Parallel()
-	db, random := smallTree(t, t.TempDir()), rand.New(rand.NewPCG(1, 2))
-	every := func(version uint64, step int) {
-		must(t, move(db, layerOf(version, 4000/step, func(i int) store.BatchOp {
-			return store.BatchOp{Key: fmt.Appendf(nil, "%04d", i*step), Value: fmt.Append(nil, random.Uint64())}
-		})))
+	for _, step := range []int{5, 400} {
+		db, random := smallTree(t, t.TempDir()), rand.New(rand.NewPCG(1, 2))
+		every := func(version uint64, step int) {
+			must(t, move(db, layerOf(version, 4000/step, func(i int) store.BatchOp {
+				return store.BatchOp{Key: fmt.Appendf(nil, "%04d", i*step), Value: fmt.Append(nil, random.Uint64()>>random.IntN(64))}
+			})))
+		}
+		every(1, 1)
+		compactLevel(t, db, 0, 1)
+		every(2, step)
+		c := plan(db, 0)
+		c.to, c.lower, c.below, c.bottom = 5, nil, tablesOf(db, 6), false
+		tables, err := c.write(2, nil)
+		must(t, err)
+		var before []*table.Table
+		for _, made := range tables {
+			under := among(tablesOf(db, 6), []*table.Table{made})
+			if len(under) > maxOverlap {
+				t.Errorf("%q to %q spans %d tables", made.Smallest(), made.Biggest(), len(under))
+			}
+			if slices.Contains(before, under[0]) {
+				t.Errorf("%q begins in the table in which another ends", made.Smallest())
+			}
+			before = under
+		}
+		must(t, c.install(tables))
 	}
-	every(1, 1)
-	compactLevel(t, db, 0, 1)
-	every(2, 400)
-	c := plan(db, 0)
-	c.to, c.below, c.bottom = 5, tablesOf(db, 6), false
-	tables, err := c.write(2, nil)
+}
+
+func TestARowIsRewrittenFewTimesOnItsWayDown(t *testing.T) {
+	t.Parallel()
+	db, err := badger.OpenManaged(badgerOptions(Config{Dir: t.TempDir()}).WithLogger(nil).
+		WithBlockSize(512).WithBaseTableSize(4 << 10).WithBaseLevelSize(96 << 10).WithNumLevelZeroTables(2))
 	must(t, err)
-	for _, made := range tables {
-		if n := len(among(tablesOf(db, 6), []*table.Table{made})); n > maxOverlap {
-			t.Errorf("%q to %q spans %d tables", made.Smallest(), made.Biggest(), n)
+	defer func() { must(t, db.Close()) }()
+	random := rand.New(rand.NewPCG(1, 2))
+	size := func(tables []*table.Table) (sum int64) {
+		for _, t := range tables {
+			sum += t.Size()
+		}
+		return sum
+	}
+	var moved, rewritten int64
+	for version := uint64(1); version <= 40; version++ {
+		must(t, move(db, layerOf(version, 1000, func(int) store.BatchOp {
+			return store.BatchOp{Key: fmt.Append(nil, random.Uint64()), Value: fmt.Append(nil, random.Uint64())}
+		})))
+		for level, due := fullestLevel(db); due; level, due = fullestLevel(db) {
+			c := plan(db, level)
+			if level == 0 {
+				moved += size(c.upper)
+			} else if len(c.upper) > maxOverlap || len(c.upper) > 1 && len(c.lower) > maxOverlap {
+				t.Errorf("%d tables are merged into %d", len(c.upper), len(c.lower))
+			}
+			tables, err := c.write(version, nil)
+			must(t, err)
+			rewritten += size(tables)
+			must(t, c.install(tables))
 		}
 	}
-	must(t, c.install(tables))
+	if times := float64(rewritten) / float64(moved); times > 6 {
+		t.Errorf("a row is rewritten %.2f times in %d levels", times, checkLevels(t, db))
+	}
 }
 
 func TestAnOpenViewOutlastsCompactions(t *testing.T) {

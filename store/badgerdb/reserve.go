@@ -2,6 +2,7 @@ package badgerdb
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/dgraph-io/badger/v4"
@@ -10,7 +11,7 @@ import (
 // reserve returns how many bytes the engine may still write after commits are refused. It then
 // moves the last buffers, and goes on compacting. A compaction writes its result before
 // it removes what it has read, which a view may keep during the next. So there is room for two: one
-// of level 0 into the base level, and one of another table into those that overlap it.
+// of level 0 into the base level, and one of other tables into those that overlap them.
 func reserve(tables []badger.TableInfo, base int) uint64 {
 	levels := map[int][]badger.TableInfo{}
 	bytesOf := map[int]uint64{}
@@ -24,11 +25,21 @@ func reserve(tables []badger.TableInfo, base int) uint64 {
 			continue
 		}
 		below := slices.SortedFunc(slices.Values(levels[level+1]), func(a, b badger.TableInfo) int { return bytes.Compare(a.Left, b.Left) })
-		for _, t := range tables {
+		largest = max(largest, mostInTurn(tables)+mostInTurn(below))
+		for _, t := range tables { // one alone may overlap any number
 			largest = max(largest, uint64(t.OnDiskSize)+overlapping(below, t))
 		}
 	}
 	return minOpenBytes + bytesOf[0] + bytesOf[base] + largest
+}
+
+// mostInTurn returns the size of the maxOverlap largest tables of a level.
+func mostInTurn(level []badger.TableInfo) (size uint64) {
+	bySize := slices.SortedFunc(slices.Values(level), func(a, b badger.TableInfo) int { return cmp.Compare(b.OnDiskSize, a.OnDiskSize) })
+	for _, t := range bySize[:min(len(bySize), maxOverlap)] {
+		size += uint64(t.OnDiskSize)
+	}
+	return size
 }
 
 // overlapping returns the size of the tables of a level, in the order of their keys, that
