@@ -27,6 +27,7 @@ const (
 	protoSnapshot = "replica/snapshot" // key -> page of the rows after it
 	protoCompare  = "replica/compare"  // digests of vector and rows -> whether they are equal
 	protoRead     = "replica/read"     // read on behalf of another node
+	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
 	protoWrite    = "replica/write"    // write on behalf of another node: see writeProtocol
 	protoRestore  = "replica/restore"  // rows of a backup
 )

@@ -86,16 +86,19 @@ func worse(a, b error) error {
 }
 
 // cover assigns the missing partitions to owners that have not failed: to this node if it
-// serves them, and the others to as few nodes as possible.
+// serves them, and the others to the healthiest peers.
 func (s *Store) cover(ctx context.Context, place *placement, missing []bool, failed map[p2p.NodeID]bool) []*share {
 	var shares []*share
-	at := map[p2p.NodeID]*share{}
+	at, order := map[p2p.NodeID]*share{}, s.ordered(OpIndex, place.owners)
 	for i := range s.partitions {
 		p := store.Partition(i)
 		if !missing[p] {
 			continue
 		}
-		node := s.coverer(place, p, failed, at)
+		node := s.cfg.Self
+		if failed[node] || !s.serves(p) {
+			node = place.firstOwner(p, order, func(owner p2p.NodeID) bool { return !failed[owner] })
+		}
 		if node == "" {
 			continue
 		}
@@ -111,22 +114,6 @@ func (s *Store) cover(ctx context.Context, place *placement, missing []bool, fai
 		}
 	}
 	return shares
-}
-
-// coverer returns the node that answers for a partition, or "" if there is none: this
-// node, a node that already has a share, or the healthiest owner.
-func (s *Store) coverer(place *placement, p store.Partition, failed map[p2p.NodeID]bool, at map[p2p.NodeID]*share) p2p.NodeID {
-	if !failed[s.cfg.Self] && s.serves(p) {
-		return s.cfg.Self
-	}
-	owners := slices.DeleteFunc(s.ordered(OpIndex, place.sets[p].owners), func(o p2p.NodeID) bool { return failed[o] })
-	if len(owners) == 0 {
-		return ""
-	}
-	if i := slices.IndexFunc(owners, func(o p2p.NodeID) bool { return at[o] != nil && s.alive(o) }); i >= 0 {
-		return owners[i]
-	}
-	return owners[0]
 }
 
 // scanShares scans all shares concurrently and fills in their results.
@@ -186,10 +173,8 @@ func (s *Store) scanIndexAt(ctx context.Context, sh *share, r store.IndexRange) 
 	if sh.node != s.cfg.Self {
 		return s.scanIndexRemote(ctx, sh, r)
 	}
-	for _, n := range sh.needs {
-		if err := s.meet(ctx, n.Partition, n.Demand); err != nil {
-			return nil, err
-		}
+	if err := s.meetAll(ctx, sh.needs); err != nil {
+		return nil, err
 	}
 	return s.scanIndexLocal(r, sh.wanted)
 }

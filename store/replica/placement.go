@@ -19,11 +19,12 @@ import (
 
 // placement holds what this node derives from one ring view. It is immutable, but for ownerSet.quickest.
 type placement struct {
-	ring *ring.Ring
-	self p2p.NodeID
-	sets []*ownerSet // by partition
-	own  []bool      // by partition: this node is an owner
-	hold []bool      // by partition: this node is an owner, or is becoming one
+	ring   *ring.Ring
+	self   p2p.NodeID
+	sets   []*ownerSet  // by partition
+	own    []bool       // by partition: this node is an owner
+	hold   []bool       // by partition: this node is an owner, or is becoming one
+	owners []p2p.NodeID // of any partition, except this node
 	// lives has the incarnations of the members that are not gone.
 	lives map[causal.Replica]bool
 }
@@ -57,10 +58,24 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 		key := joinIDs(owners) + "|" + joinIDs(coming)
 		if sets[key] == nil {
 			sets[key] = newOwnerSet(owners, coming, self)
+			pl.owners = append(pl.owners, sets[key].owners...)
 		}
 		pl.sets[i] = sets[key]
 	}
+	slices.Sort(pl.owners)
+	pl.owners = slices.Compact(pl.owners)
 	return pl
+}
+
+// firstOwner returns the first of some peers that owns a partition and is fit, or "". With the same
+// order for many partitions, few peers get all of them.
+func (pl *placement) firstOwner(p store.Partition, order []p2p.NodeID, fit func(p2p.NodeID) bool) p2p.NodeID {
+	for _, node := range order {
+		if slices.Contains(pl.sets[p].owners, node) && fit(node) {
+			return node
+		}
+	}
+	return ""
 }
 
 func newOwnerSet(owners, coming []p2p.NodeID, self p2p.NodeID) *ownerSet {

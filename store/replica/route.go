@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"slices"
 
 	"grapevine/crdt"
 	"grapevine/p2p"
@@ -48,86 +47,6 @@ func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([
 			return s.getRemote(ctx, node, p, d, ks)
 		},
 	}.run(ctx)
-}
-
-// GetMany implements store.Rows.
-func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	return many[store.Key, crdt.Row]{
-		s: s, slot: func(k store.Key) store.Slot { return k.Slot }, local: s.getLocal, at: s.getAt,
-	}.run(ctx, ks)
-}
-
-// CountMany implements store.Rows.
-func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
-	return many[store.Range, int]{
-		s: s, slot: func(r store.Range) store.Slot { return r.Slot }, local: s.countLocal, at: s.countAt,
-	}.run(ctx, rs)
-}
-
-// many is a batch of reads from any partitions. Q is the type of a query, A that of its
-// answer.
-type many[Q, A any] struct {
-	s     *Store
-	slot  func(Q) store.Slot
-	local func([]Q) ([]A, error)                                            // from this node's rows
-	at    func(ctx context.Context, p store.Partition, qs []Q) ([]A, error) // of one partition, at its best owner
-}
-
-// run reads locally if this node serves all the partitions, otherwise partition by
-// partition.
-func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
-	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
-	if !slices.ContainsFunc(qs, stale) {
-		if as, err := m.local(qs); err != nil || !slices.ContainsFunc(qs, stale) {
-			return as, err
-		}
-	}
-	byPartition := map[store.Partition][]int{}
-	here := true
-	for i, q := range qs {
-		p := m.s.partitionOf(m.slot(q))
-		byPartition[p] = append(byPartition[p], i)
-		here = here && m.s.serves(p)
-	}
-	if here {
-		for p := range byPartition {
-			if err := m.s.meet(ctx, p, demandOf(ctx, p)); err != nil {
-				here = false
-			}
-		}
-	}
-	if here {
-		as, err := m.local(qs)
-		for p := range byPartition {
-			here = here && m.s.serves(p)
-		}
-		if here || err != nil {
-			return as, err
-		}
-	}
-	return m.gather(ctx, qs, byPartition)
-}
-
-// gatherers bounds the concurrent requests of one call.
-const gatherers = 16
-
-func (m many[Q, A]) gather(ctx context.Context, qs []Q, byPartition map[store.Partition][]int) ([]A, error) {
-	out := make([]A, len(qs))
-	group, ctx := groupWithLimit(ctx, gatherers)
-	for p, at := range byPartition {
-		group.Go(func() error {
-			mine := make([]Q, len(at))
-			for i, j := range at {
-				mine[i] = qs[j]
-			}
-			as, err := m.at(ctx, p, mine)
-			for i, a := range as {
-				out[at[i]] = a
-			}
-			return err
-		})
-	}
-	return out, group.Wait()
 }
 
 // Scan implements store.Rows.

@@ -129,15 +129,23 @@ func (s *Store) handleIndex(ctx context.Context, request readRequest) (readReply
 	if !s.servesAll(request.Wanted) {
 		return readReply{}, errNotServing
 	}
-	for _, n := range request.Needs {
-		if int(n.Partition) >= len(s.partitions) {
-			return readReply{}, errMalformed
-		}
-		if err := s.meet(ctx, n.Partition, n.Demand); err != nil {
-			return readReply{}, err
-		}
+	if err := s.meetAll(ctx, request.Needs); err != nil {
+		return readReply{}, err
 	}
 	return entriesReply(s.scanIndexLocal(r, request.Wanted))
+}
+
+// meetAll is meet for several partitions.
+func (s *Store) meetAll(ctx context.Context, needs []partitionDemand) error {
+	for _, n := range needs {
+		if int(n.Partition) >= len(s.partitions) {
+			return errMalformed
+		}
+		if err := s.meet(ctx, n.Partition, n.Demand); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // servesAll reports whether this node may answer reads of all wanted partitions.
@@ -181,12 +189,17 @@ const (
 	writeAttempt = durableWait + time.Second
 )
 
-// ask sends a read to a node. A node that does not answer in time counts as unreachable.
+// ask sends a read to a node.
 func (s *Store) ask(ctx context.Context, node p2p.NodeID, request readRequest, reply *readReply) error {
 	request.ID = store.RequestOf(ctx).Name()
-	attempt, cancel := context.WithTimeout(ctx, readAttempt)
+	return s.attempt(ctx, node, protoRead, request, reply)
+}
+
+// attempt is call for a read. A node that does not answer in time counts as unreachable.
+func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, request, reply any) error {
+	within, cancel := context.WithTimeout(ctx, readAttempt)
 	defer cancel()
-	err := s.call(attempt, node, protoRead, request, reply)
+	err := s.call(within, node, protocol, request, reply)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return fmt.Errorf("%w: no answer within %s", p2p.ErrUnreachable, readAttempt)
 	}

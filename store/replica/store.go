@@ -228,6 +228,7 @@ func (s *Store) register() {
 	handle(s, protoSeen, s.handleSeen)
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))
+	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
 	for version := range Wire {
 		handle(s, writeProtocol(version+1), unlessDraining(s, s.handleWrite))
 	}

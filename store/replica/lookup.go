@@ -1,0 +1,139 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+// lookup asks a peer for rows, or numbers of rows, of any partitions. It answers all or nothing.
+type lookup struct {
+	ID      string            `cbor:"1,keyasint,omitempty"`
+	Needs   []partitionDemand `cbor:"2,keyasint,omitempty"`
+	Keys    []byte            `cbor:"3,keyasint,omitempty"` // a packed keyList
+	Counted []span            `cbor:"4,keyasint,omitempty"`
+}
+
+// span is a store.Range without the names of its fields.
+type span struct {
+	_             struct{} `cbor:",toarray"`
+	Slot          store.Slot
+	Family        store.Family
+	Prefix, After string
+	Reverse       bool
+	Limit         int
+}
+
+// found answers a lookup.
+type found struct {
+	Rows   []byte `cbor:"1,keyasint,omitempty"` // one after another
+	Counts []int  `cbor:"2,keyasint,omitempty"`
+}
+
+// errTooMuch refuses a lookup whose partitions have to be read one by one.
+var errTooMuch = fmt.Errorf("%w: too much for one message", store.ErrUnavailable)
+
+// maxFound bounds the bytes of the rows in an answer.
+const maxFound = p2p.MaxMessage - 64
+
+func (s *Store) getThere(ctx context.Context, node p2p.NodeID, request lookup, ks []store.Key) ([]crdt.Row, error) {
+	if len(ks) > maxRead {
+		return nil, errTooMuch
+	}
+	request.Keys = packed().appendAll(make([]byte, 0, 32*len(ks)), ks)
+	var reply found
+	err := s.attempt(ctx, node, protoLookup, request, &reply)
+	rows := make([]crdt.Row, len(ks))
+	for i := 0; i < len(rows) && err == nil; i++ {
+		rows[i], reply.Rows, err = crdt.ConsumeRow(reply.Rows)
+	}
+	return rows, err
+}
+
+func (s *Store) countThere(ctx context.Context, node p2p.NodeID, request lookup, rs []store.Range) ([]int, error) {
+	if len(rs) > maxRead {
+		return nil, errTooMuch
+	}
+	request.Counted = make([]span, len(rs))
+	for i, r := range rs {
+		request.Counted[i] = span{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+	}
+	var reply found
+	err := s.attempt(ctx, node, protoLookup, request, &reply)
+	if err == nil && len(reply.Counts) != len(rs) {
+		return nil, errMalformed
+	}
+	return reply.Counts, err
+}
+
+func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request lookup) (reply found, err error) {
+	ks, rs, err := request.queries()
+	if err != nil {
+		return found{}, err
+	}
+	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	served := func() bool {
+		return !slices.ContainsFunc(ks, func(k store.Key) bool { return !s.serves(s.partitionOf(k.Slot)) }) &&
+			!slices.ContainsFunc(rs, func(r store.Range) bool { return !s.serves(s.partitionOf(r.Slot)) })
+	}
+	if !served() {
+		return found{}, errNotServing
+	}
+	if err := s.meetAll(ctx, request.Needs); err != nil {
+		return found{}, err
+	}
+	if len(rs) > 0 {
+		reply.Counts, err = s.countLocal(rs)
+	} else {
+		reply.Rows, err = s.encodedRows(ks)
+	}
+	if err == nil && !served() { // as in readHere
+		err = errNotServing
+	}
+	return reply, err
+}
+
+// queries decodes and checks what a lookup asks for.
+func (l lookup) queries() (ks []store.Key, rs []store.Range, err error) {
+	if len(l.Keys) > 0 {
+		ks, _, err = packed().consumeAll(l.Keys)
+	}
+	if err != nil || len(ks)+len(l.Counted) > maxRead || len(l.ID) > store.MaxRequestID {
+		return nil, nil, errMalformed
+	}
+	rs = make([]store.Range, len(l.Counted))
+	for i, r := range l.Counted {
+		if r.Limit < 1 {
+			return nil, nil, errMalformed
+		}
+		rs[i] = store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+	}
+	return ks, rs, nil
+}
+
+// encodedRows returns rows as they are stored.
+func (s *Store) encodedRows(ks []store.Key) (rows []byte, err error) {
+	room := make([]byte, 0, 64)
+	err = s.engine.View(func(snapshot store.Snapshot) error {
+		for _, k := range ks {
+			row, stored, err := snapshot.Get(append(dataPrefix(room, k.Slot, k.Family), k.Sort...))
+			switch {
+			case err != nil:
+				return err
+			case len(rows)+len(row) > maxFound:
+				return errTooMuch
+			case stored:
+				rows = append(rows, row...)
+			default:
+				rows = crdt.Row{}.Append(rows)
+			}
+		}
+		return nil
+	})
+	return rows, err
+}
