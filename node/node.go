@@ -125,21 +125,21 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	accounts, err := users.New(users.Config{
-		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Mixed: mixed, Ended: n.logInEnded, HashCost: n.deps.HashCost,
-		Policy: rules, Mail: letters,
+		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Loans: n.store, Mixed: mixed, Ended: n.logInEnded,
+		HashCost: n.deps.HashCost, Policy: rules, Mail: letters,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
-	relations, err := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Current: n.store.Current})
+	relations, err := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Current: n.store.Current, Loans: n.store})
 	if err != nil {
 		return fmt.Errorf("graph: %w", err)
 	}
-	texts, err := posts.New(posts.Config{Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current})
+	texts, err := posts.New(posts.Config{Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current, Loans: n.store})
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Now: n.deps.Now})
+	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Loans: n.store, Now: n.deps.Now})
 	if err != nil {
 		return fmt.Errorf("timelines: %w", err)
 	}

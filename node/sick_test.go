@@ -111,6 +111,7 @@ func (r byPlace) place(id p2p.NodeID) int {
 }
 
 func (byPlace) Begin(replica.Op, p2p.NodeID) func(replica.Outcome) { return func(replica.Outcome) {} }
+func (byPlace) Ejected(replica.Op, p2p.NodeID) bool                { return false }
 func (byPlace) HedgeAfter(replica.Op) time.Duration                { return time.Hour }
 func (byPlace) Heard(p2p.NodeID) bool                              { return true }
 func (byPlace) Again() bool                                        { return true }

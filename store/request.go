@@ -39,8 +39,12 @@ type Request struct {
 	// It has at most MaxRequestID bytes, may be empty, and is set before the first read
 	// or write.
 	ID string
+	// Brief promises that the call waits for no events, so that rows as they were when it began
+	// will do. Only then are Loans used.
+	Brief bool
 
 	missed atomic.Bool
+	began  atomic.Uint64
 
 	mu      sync.Mutex
 	session []written
@@ -100,6 +104,17 @@ func (r *Request) Miss() {
 
 // Missed reports whether Miss was called. Reads that another node serves do not tell.
 func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
+
+// Borrows reports whether Loans are good enough for a request, which may be nil.
+func (r *Request) Borrows() bool { return r != nil && r.Brief && r.Consistency == One }
+
+// Began returns the time of its first call, by a clock of the store.
+func (r *Request) Began(now uint64) uint64 {
+	if r.began.Load() == 0 {
+		r.began.CompareAndSwap(0, now+1)
+	}
+	return r.began.Load() - 1
+}
 
 // Name returns the request's id, "" for a nil Request.
 func (r *Request) Name() string {

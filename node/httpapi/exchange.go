@@ -69,7 +69,7 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // token and the store options, read the body, admit it, route it.
 func (a *api) serve(w http.ResponseWriter, r *http.Request) {
 	x := &exchange{ResponseWriter: w, api: a, r: r, client: r.Context(), id: requestID(r), start: time.Now()}
-	x.req.ID = x.id
+	x.req.ID, x.req.Brief = x.id, !isLive(r.URL.Path) && !isLease(r)
 	defer x.finish()
 	h := w.Header()
 	h[client.HeaderRequestID], h["Cache-Control"], h["X-Content-Type-Options"] = []string{x.id}, noStore, noSniff

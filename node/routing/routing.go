@@ -118,6 +118,13 @@ func (r *Router) Heard(node p2p.NodeID) bool {
 	return ever && r.cfg.Now().Sub(last) < justNow
 }
 
+// Ejected implements replica.Router.
+func (r *Router) Ejected(op replica.Op, node p2p.NodeID) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.of(op, node).rank(r.cfg.Now()) == ejected
+}
+
 // HedgeAfter implements replica.Router: the 95th percentile of recent calls to other
 // nodes.
 func (r *Router) HedgeAfter(op replica.Op) time.Duration {

@@ -3,21 +3,35 @@
 package coherent
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
 	"github.com/maypok86/otter/v2"
 	"github.com/maypok86/otter/v2/stats"
 	"github.com/zeebo/xxh3"
+
+	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // Cache holds values by key. Put stores a value only if its shard had no Drop since
 // before the value was read from the store, so a value that was read before a change is
 // never cached after it. Cache is safe for concurrent use.
 type Cache[V any] struct {
-	values *otter.Cache[string, any] // of V: each instantiation of otter adds to the program about half a MiB
+	values *otter.Cache[string, any] // of entry[V]: each instantiation of otter adds to the program about half a MiB
 	shards [256]shard
 	asked  atomic.Uint64 // lookups until the last Shed
+
+	loans    store.Loans // may be nil
+	families []store.Family
+}
+
+// entry is a value with the version of its rows.
+type entry[V any] struct {
+	value   V
+	slot    store.Slot
+	version uint64
 }
 
 type shard struct {
@@ -30,11 +44,44 @@ type shard struct {
 func New[V any](maxBytes uint64, weigh func(key string, v V) uint32) (*Cache[V], error) {
 	values, err := otter.New(&otter.Options[string, any]{
 		MaximumWeight: maxBytes,
-		Weigher:       func(key string, v any) uint32 { return weigh(key, v.(V)) },
+		Weigher:       func(key string, v any) uint32 { return weigh(key, v.(*entry[V]).value) },
 		StatsRecorder: stats.NewCounter(),
 		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
 	})
 	return &Cache[V]{values: values}, err
+}
+
+// Borrow lets a new cache hold values of slots that other nodes own. Its keys are ids, and each value
+// is made from rows of some families in the slot of its key. Loans may be nil.
+func (c *Cache[V]) Borrow(loans store.Loans, families ...store.Family) {
+	c.loans, c.families = loans, families
+}
+
+// Borrowed reports whether the cache may be used for a slot that this node does not own.
+func (c *Cache[V]) Borrowed(ctx context.Context, slot store.Slot) bool {
+	return c.loans != nil && c.loans.Borrowed(ctx, slot)
+}
+
+// Expect prepares for Borrowed, without waiting.
+func (c *Cache[V]) Expect(ctx context.Context, slot store.Slot) {
+	if c.loans != nil {
+		c.loans.Expect(ctx, slot)
+	}
+}
+
+func (c *Cache[V]) version(slot store.Slot) uint64 {
+	if c.loans == nil {
+		return 0
+	}
+	return c.loans.Version(slot, c.families...)
+}
+
+func (c *Cache[V]) slot(key string) store.Slot {
+	if c.loans == nil {
+		return 0
+	}
+	slot, _ := social.SlotOf(key)
+	return store.Slot(slot)
 }
 
 func (c *Cache[V]) shard(key string) *shard {
@@ -42,28 +89,31 @@ func (c *Cache[V]) shard(key string) *shard {
 }
 
 // Get returns a key's value, if it is cached.
-func (c *Cache[V]) Get(key string) (V, bool) {
+func (c *Cache[V]) Get(key string) (v V, ok bool) {
 	held, _ := c.values.GetIfPresent(key)
-	v, ok := held.(V)
-	return v, ok
+	if e, ok := held.(*entry[V]); ok && e.version == c.version(e.slot) {
+		return e.value, true
+	}
+	return v, false
 }
 
-// Drops returns the number of drops in a key's shard. Call it before reading the store,
-// for Put.
+// Drops returns a number that changes with each Drop in a key's shard, and with the version of its
+// rows. Call it before reading the store, for Put.
 func (c *Cache[V]) Drops(key string) uint64 {
-	s := c.shard(key)
+	s, version := c.shard(key), c.version(c.slot(key))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.drops
+	return s.drops + version
 }
 
-// Put caches a value, unless its shard had a Drop since Drops returned drops.
+// Put caches a value, unless Drops has changed since it returned drops.
 func (c *Cache[V]) Put(key string, v V, drops uint64) {
-	s := c.shard(key)
+	s, e := c.shard(key), &entry[V]{value: v, slot: c.slot(key)}
+	e.version = c.version(e.slot)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.drops == drops {
-		c.values.Set(key, v)
+	if s.drops+e.version == drops {
+		c.values.Set(key, e)
 	}
 }
 

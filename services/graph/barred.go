@@ -20,14 +20,6 @@ const (
 	kinds
 )
 
-// families returns the row families of a kind.
-func (k kind) families() []store.Family {
-	if k == mutes {
-		return []store.Family{schema.FamilyMute}
-	}
-	return []store.Family{schema.FamilyBlock, schema.FamilyBlockedBy}
-}
-
 // keys returns the keys of the rows that may hide an author from a reader.
 func (k kind) keys(reader, author string) []store.Key {
 	if k == mutes {
@@ -93,7 +85,7 @@ func (s *Service) Hidden(ctx context.Context, reader string, muted bool) ([]stri
 // hidden returns all accounts that are hidden from a reader, from the cache if this node is
 // told of changes.
 func (s *Service) hidden(ctx context.Context, reader string) (barred, error) {
-	if !s.current(ctx, schema.User(reader).Slot) {
+	if !s.caches(ctx, reader) {
 		return s.allBarred(ctx, reader)
 	}
 	if b, ok := s.barred.Get(reader); ok {
@@ -112,7 +104,7 @@ func (s *Service) named(ctx context.Context, reader string, authors []string, k 
 	if reader == "" || len(authors) == 0 {
 		return nil, nil
 	}
-	if !s.current(ctx, schema.User(reader).Slot) {
+	if !s.caches(ctx, reader) {
 		return s.askFor(ctx, reader, authors, k)
 	}
 	b, err := s.hidden(ctx, reader)
@@ -136,20 +128,18 @@ func (s *Service) named(ctx context.Context, reader string, authors []string, k 
 
 // allBarred reads all accounts that are hidden from a reader.
 func (s *Service) allBarred(ctx context.Context, reader string) (barred, error) {
-	var b barred
-	for k := range kinds {
-		b.ids[k] = map[string]struct{}{}
-		for _, family := range k.families() {
-			entries, err := s.rows.Scan(ctx, schema.Of(family, reader, "", false, maxBarred+1))
-			if err != nil {
-				return barred{}, fmt.Errorf("read blocks of %s: %w", reader, err)
-			}
-			if len(entries) > maxBarred {
-				return barred{many: true}, nil
-			}
-			for _, id := range schema.Others(entries) {
-				b.ids[k][id] = struct{}{}
-			}
+	of := func(family store.Family) store.Range { return schema.Of(family, reader, "", false, maxBarred+1) }
+	found, err := schema.ScanEach(ctx, s.rows, of(schema.FamilyBlock), of(schema.FamilyBlockedBy), of(schema.FamilyMute))
+	if err != nil {
+		return barred{}, fmt.Errorf("read blocks of %s: %w", reader, err)
+	}
+	b := barred{ids: [kinds]map[string]struct{}{{}, {}}}
+	for i, k := range [...]kind{blocks, blocks, mutes} {
+		if len(found[i]) > maxBarred {
+			return barred{many: true}, nil
+		}
+		for _, id := range schema.Others(found[i]) {
+			b.ids[k][id] = struct{}{}
 		}
 	}
 	return b, nil

@@ -30,7 +30,7 @@ func (s *Service) Follows(ctx context.Context, reader string, authors []string) 
 		return nil, nil
 	}
 	f := followed{many: true}
-	if s.current(ctx, schema.User(reader).Slot) {
+	if s.caches(ctx, reader) {
 		var err error
 		if f, err = s.allFollowed(ctx, reader); err != nil {
 			return nil, err
@@ -54,7 +54,7 @@ func (s *Service) Followed(ctx context.Context, reader string, limit int) ([]str
 	if reader == "" {
 		return nil, nil
 	}
-	if s.current(ctx, schema.User(reader).Slot) {
+	if s.caches(ctx, reader) {
 		f, err := s.allFollowed(ctx, reader)
 		if err != nil {
 			return nil, err

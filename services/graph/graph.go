@@ -44,6 +44,8 @@ type Config struct {
 	// session there. If so, a cache entry that Invalidate has not dropped is valid. Nil
 	// means never; then only counts that are slow to compute are cached.
 	Current func(ctx context.Context, slot store.Slot) bool
+	// Loans, which may be nil, lets blocks, mutes and follows of other slots be cached too.
+	Loans store.Loans
 	// CacheBytes bounds each of the three caches: of blocks and mutes, of follows, and of
 	// counts. 0 means 8 MiB.
 	CacheBytes uint64
@@ -85,7 +87,15 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make cache of counts: %w", err)
 	}
+	hidden.Borrow(cfg.Loans, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute)
+	follows.Borrow(cfg.Loans, schema.FamilyFollowing)
 	return &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, current: cfg.Current, barred: hidden, followed: follows, counts: counts}, nil
+}
+
+// caches reports whether a reader's blocks, mutes and follows may be cached.
+func (s *Service) caches(ctx context.Context, reader string) bool {
+	slot := schema.User(reader).Slot
+	return s.current(ctx, slot) || s.barred.Borrowed(ctx, slot)
 }
 
 // Invalidate is a store.Invalidator: it must be called for every change applied on this

@@ -24,6 +24,9 @@ type counted struct {
 	social.PostCounts
 	hidden int // replies that are not public
 	at     time.Time
+	// version is that of the rows, if they were borrowed. The cache does not compare it, since
+	// counts that have changed are good for countAge.
+	version uint64
 }
 
 func (c counted) small() bool { return max(c.Likes, c.Reposts, c.Replies, c.hidden) <= countSmall }
@@ -61,7 +64,7 @@ func (s *Service) counts(ctx context.Context, posts []*view) ([]counted, error) 
 	var wanted []int
 	for i, v := range posts {
 		c, ok := s.tallies.Get(v.post.ID)
-		if ok && (c.small() && s.current(ctx, v.slot) || now.Sub(c.at) < countAge) {
+		if ok && (now.Sub(c.at) < countAge || c.small() && s.unchanged(ctx, v.slot, c)) {
 			all[i] = c
 			continue
 		}
@@ -73,13 +76,29 @@ func (s *Service) counts(ctx context.Context, posts []*view) ([]counted, error) 
 	return all, s.count(ctx, posts, wanted, all, now)
 }
 
+// unchanged reports whether small counts are known to be as they were cached.
+func (s *Service) unchanged(ctx context.Context, slot store.Slot, c counted) bool {
+	if c.version == 0 {
+		return s.current(ctx, slot)
+	}
+	return c.version == s.countVersion(ctx, slot)
+}
+
+// countVersion returns the version of what is counted in a slot, or 0 unless that is borrowed.
+func (s *Service) countVersion(ctx context.Context, slot store.Slot) uint64 {
+	if s.loans == nil || !s.loans.Borrowed(ctx, slot) {
+		return 0
+	}
+	return s.loans.Version(slot, countedKinds[:]...)
+}
+
 // count computes and caches the counts of the posts at the indexes in wanted.
 func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []counted, now time.Time) error {
-	drops := make([]uint64, len(wanted))
+	drops, versions := make([]uint64, len(wanted)), make([]uint64, len(wanted))
 	ranges := make([]store.Range, 0, len(countedKinds)*len(wanted))
 	for n, i := range wanted {
 		id := posts[i].post.ID
-		drops[n] = s.tallies.Drops(id)
+		drops[n], versions[n] = s.tallies.Drops(id), s.countVersion(ctx, posts[i].slot)
 		for _, family := range countedKinds {
 			ranges = append(ranges, schema.Of(family, id, "", false, social.MaxCount))
 		}
@@ -90,6 +109,7 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 	}
 	for n, i := range wanted {
 		all[i] = tally(counts[len(countedKinds)*n:], now)
+		all[i].version = versions[n]
 		s.tallies.Put(posts[i].post.ID, all[i], drops[n])
 	}
 	return nil

@@ -13,6 +13,9 @@ import (
 // the newest posts.
 const newestMarks = 256
 
+// markKinds are the families of marks.
+var markKinds = [...]store.Family{schema.FamilyLiked, schema.FamilyReposted, schema.FamilyBookmarked}
+
 // marked holds the newest likes and reposts of a viewer. It is complete for posts whose
 // ids are not less than since.
 type marked struct {
@@ -37,7 +40,7 @@ func (s *Service) marks(ctx context.Context, viewer social.Identity, posts []*vi
 	}
 	slot, _ := social.SlotOf(viewer.User)
 	newest := marked{since: "~"} // after all ids
-	if s.current(ctx, store.Slot(slot)) {
+	if s.current(ctx, store.Slot(slot)) || s.marksOf.Borrowed(ctx, store.Slot(slot)) {
 		var err error
 		if newest, err = s.newestMarks(ctx, viewer.User); err != nil {
 			return nil, err
@@ -74,14 +77,18 @@ func (s *Service) newestMarks(ctx context.Context, viewer string) (marked, error
 	}
 	drops := s.marksOf.Drops(viewer)
 	m := marked{posts: map[string]social.PostViewer{}}
-	for _, family := range []store.Family{schema.FamilyLiked, schema.FamilyReposted, schema.FamilyBookmarked} {
-		entries, err := s.rows.Scan(ctx, schema.Of(family, viewer, "", true, newestMarks))
-		if err != nil {
-			return m, fmt.Errorf("read likes of %s: %w", viewer, err)
-		}
+	var ranges []store.Range
+	for _, family := range markKinds {
+		ranges = append(ranges, schema.Of(family, viewer, "", true, newestMarks))
+	}
+	found, err := schema.ScanEach(ctx, s.rows, ranges...)
+	if err != nil {
+		return m, fmt.Errorf("read likes of %s: %w", viewer, err)
+	}
+	for i, entries := range found {
 		for _, id := range schema.Others(entries) {
 			mark := m.posts[id]
-			switch family {
+			switch markKinds[i] {
 			case schema.FamilyLiked:
 				mark.Liked = true
 			case schema.FamilyReposted:

@@ -168,17 +168,25 @@ func (s *Service) hideUnfollowed(ctx context.Context, viewer social.Identity, vi
 func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
 	views := make([]*view, len(ids))
 	var wanted []want
+	var afar []int
+	look := func(i int, current bool) {
+		var ok bool
+		if views[i], ok = s.cached(ids[i], current); !ok {
+			wanted = append(wanted, want{at: i, key: schema.Post(ids[i]), current: current, changes: s.cache.Drops(ids[i])})
+		}
+	}
 	for i, id := range ids {
-		n, ok := social.SlotOf(id)
-		if !ok {
-			continue
+		switch slot, ok := social.SlotOf(id); {
+		case !ok:
+		case s.current(ctx, store.Slot(slot)):
+			look(i, true)
+		default:
+			s.cache.Expect(ctx, store.Slot(slot))
+			afar = append(afar, i)
 		}
-		current := s.current(ctx, store.Slot(n))
-		if v, ok := s.cached(id, current); ok {
-			views[i] = v
-			continue
-		}
-		wanted = append(wanted, want{at: i, key: schema.Post(id), current: current, changes: s.cache.Drops(id)})
+	}
+	for _, i := range afar {
+		look(i, s.cache.Borrowed(ctx, schema.Post(ids[i]).Slot))
 	}
 	if len(wanted) == 0 {
 		return views, nil

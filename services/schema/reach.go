@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"golang.org/x/sync/errgroup"
+
 	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -73,6 +75,19 @@ func Surely(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row
 		return rows.GetMany(ctx, keys)
 	}
 	return found, err
+}
+
+// ScanEach scans some ranges at once: each may take a round trip.
+func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]store.Entry, error) {
+	found := make([][]store.Entry, len(rs))
+	group, ctx := errgroup.WithContext(ctx)
+	for i, r := range rs {
+		group.Go(func() (err error) {
+			found[i], err = rows.Scan(ctx, r)
+			return err
+		})
+	}
+	return found, group.Wait()
 }
 
 // Behind turns the failure of a condition on a row that was read just now into store.ErrBehind: the

@@ -100,10 +100,16 @@ func (s *Service) Invalidate(keys []store.Key) {
 	}
 }
 
+// cachesHome reports whether what makes up a reader's home may be cached.
+func (s *Service) cachesHome(ctx context.Context, reader string) bool {
+	slot := schema.User(reader).Slot
+	return s.current(ctx, slot) || s.caches.homes.Borrowed(ctx, slot)
+}
+
 // pushed returns the entries of a home timeline that fan-out wrote. The newest page is
 // read most, and is cached where this node is told of all changes to it.
 func (s *Service) pushed(ctx context.Context, reader, after string, older bool, limit int) ([]string, error) {
-	cached := after == "" && older && s.current(ctx, schema.User(reader).Slot)
+	cached := after == "" && older && s.cachesHome(ctx, reader)
 	if !cached {
 		return s.scanHome(ctx, reader, after, older, limit)
 	}

@@ -45,7 +45,7 @@ func (s *Service) home(ctx context.Context, reader, after string, older bool, li
 	if read := func() { authors, unread = s.mergedInto(ctx, reader) }; s.current(ctx, schema.User(reader).Slot) {
 		read()
 	} else {
-		beside.Go(read) // both ask another node
+		beside.Go(read) // both may ask another node
 	}
 	ids, err := s.pushed(ctx, reader, after, older, limit)
 	beside.Wait()
@@ -63,7 +63,7 @@ func (s *Service) home(ctx context.Context, reader, after string, older bool, li
 // leaves out authors whom the reader no longer follows, even if fan-out has not processed
 // that yet.
 func (s *Service) mergedInto(ctx context.Context, reader string) ([]string, error) {
-	if !s.current(ctx, schema.User(reader).Slot) {
+	if !s.cachesHome(ctx, reader) {
 		return s.readMerged(ctx, reader)
 	}
 	if authors, ok := s.caches.merged.Get(reader); ok {

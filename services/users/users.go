@@ -52,6 +52,8 @@ type Config struct {
 	// session there, so that Invalidate was called for every change. Nil means never;
 	// then every Authenticate reads the store.
 	Current func(ctx context.Context, slot store.Slot) bool
+	// Loans, which may be nil, spares that read for other slots too.
+	Loans store.Loans
 	// Mixed reports whether some node runs a build that does not know log-ins as rows. While
 	// it does, none are written, and renewed tokens expire with those that they replace. Nil
 	// means never.
@@ -77,6 +79,7 @@ type Service struct {
 	rows      store.Rows
 	now       func() time.Time
 	current   func(context.Context, store.Slot) bool
+	loans     store.Loans // may be nil
 	mixed     func() bool
 	ended     func(context.Context, string)
 	policy    Policy // may be nil
@@ -118,7 +121,7 @@ func New(cfg Config) (*Service, error) {
 		return nil, err
 	}
 	return &Service{
-		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, mixed: cfg.Mixed, ended: cfg.Ended,
+		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, loans: cfg.Loans, mixed: cfg.Mixed, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens,
 	}, nil
 }

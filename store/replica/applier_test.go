@@ -24,6 +24,7 @@ func (anyOrder) Order(_ Op, candidates []Candidate) (order []p2p.NodeID) {
 	return order
 }
 func (anyOrder) Begin(Op, p2p.NodeID) func(Outcome) { return func(Outcome) {} }
+func (anyOrder) Ejected(Op, p2p.NodeID) bool        { return false }
 func (anyOrder) HedgeAfter(Op) time.Duration        { return time.Second }
 func (anyOrder) Heard(p2p.NodeID) bool              { return true }
 func (anyOrder) Again() bool                        { return true }

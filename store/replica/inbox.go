@@ -28,6 +28,7 @@ const (
 	protoCompare  = "replica/compare"  // digests of vector and rows -> whether they are equal
 	protoRead     = "replica/read"     // read on behalf of another node
 	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
+	protoRecall   = "replica/recall/2" // a number -> what has changed since, of the rows that peers have read
 	protoWrite    = "replica/write"    // write on behalf of another node: see writeProtocol
 	protoRestore  = "replica/restore"  // rows of a backup
 )

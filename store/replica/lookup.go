@@ -87,6 +87,8 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 	if err := s.meetAll(ctx, request.Needs); err != nil {
 		return found{}, err
 	}
+	lend(s.lender, shelfOfKey, ks...)
+	lend(s.lender, shelfOfRange, rs...)
 	if len(rs) > 0 {
 		reply.Counts, err = s.countLocal(rs)
 	} else {

@@ -14,14 +14,14 @@ import (
 // GetMany implements store.Rows.
 func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
 	return many[store.Key, crdt.Row]{
-		s: s, op: OpRead, slot: func(k store.Key) store.Slot { return k.Slot }, local: s.getLocal, at: s.getAt, there: s.getThere,
+		s: s, op: OpRead, shelf: shelfOfKey, local: s.getLocal, at: s.getAt, there: s.getThere,
 	}.run(ctx, ks)
 }
 
 // CountMany implements store.Rows.
 func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
 	return many[store.Range, int]{
-		s: s, op: OpScan, slot: func(r store.Range) store.Slot { return r.Slot }, local: s.countLocal, at: s.countAt, there: s.countThere,
+		s: s, op: OpScan, shelf: shelfOfRange, local: s.countLocal, at: s.countAt, there: s.countThere,
 	}.run(ctx, rs)
 }
 
@@ -30,7 +30,7 @@ func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) 
 type many[Q, A any] struct {
 	s     *Store
 	op    Op
-	slot  func(Q) store.Slot
+	shelf func(Q) shelf
 	local func([]Q) ([]A, error)                                      // from this node's rows
 	at    func(context.Context, store.Partition, []Q) ([]A, error)    // of one partition, at one owner after another
 	there func(context.Context, p2p.NodeID, lookup, []Q) ([]A, error) // of any partitions, at a peer that serves them all
@@ -58,7 +58,7 @@ func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
 
 // here reads from this node's rows, and reports whether these were current before and after.
 func (m many[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
-	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
+	stale := func(q Q) bool { return !m.s.Current(ctx, m.shelf(q).slot()) }
 	if slices.ContainsFunc(qs, stale) {
 		return nil, false, nil
 	}
@@ -91,10 +91,10 @@ func (m many[Q, A]) bundles(ctx context.Context, qs []Q, failed []p2p.NodeID) (a
 	reader := m.s.readers(ctx, m.op, failed)
 	byPartition := map[store.Partition]*bundle[Q]{}
 	for i, q := range qs {
-		p := m.s.partitionOf(m.slot(q))
+		p := m.s.partitionOf(m.shelf(q).slot())
 		b := byPartition[p]
 		if b == nil {
-			node := reader(m.slot(q))
+			node := reader(m.shelf(q).slot())
 			at := slices.IndexFunc(all, func(b *bundle[Q]) bool { return node != "" && b.node == node })
 			if at < 0 {
 				at, all = len(all), append(all, &bundle[Q]{node: node})
@@ -122,7 +122,11 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 		p := place.ring.PartitionOf(slot)
 		switch {
 		case !s.serves(p):
-			return place.firstOwner(p, order, func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) })
+			fit := func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) }
+			if lender := s.lenderOf(r, p); slices.Contains(order, lender) && fit(lender) {
+				return lender
+			}
+			return place.firstOwner(p, order, fit)
 		case s.Current(ctx, slot) && !slices.Contains(failed, s.cfg.Self):
 			return s.cfg.Self
 		default:
@@ -163,6 +167,9 @@ func (m many[Q, A]) ask(ctx context.Context, b *bundle[Q]) (as []A, err error) {
 		}
 	}
 	as, err = m.there(ctx, b.node, request, b.queries)
+	if err == nil {
+		readAt(ctx, m.s, b.node, m.shelf, b.queries...)
+	}
 	if errors.Is(err, errNotServing) {
 		for _, p := range b.partitions {
 			m.s.refusals.note(b.node, p, time.Now())

@@ -49,6 +49,8 @@ type partition struct {
 
 	// fetching is held while fetching from a peer, so that nothing is transferred twice.
 	fetching sync.Mutex
+
+	loan loan
 }
 
 // tally counts what is stored of a partition.

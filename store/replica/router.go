@@ -54,6 +54,8 @@ type Router interface {
 	Begin(op Op, node p2p.NodeID) (done func(Outcome))
 	// Heard reports whether a node has answered anything recently.
 	Heard(node p2p.NodeID) bool
+	// Ejected reports whether a node is avoided for being far slower than the others.
+	Ejected(op Op, node p2p.NodeID) bool
 	// HedgeAfter returns how long to wait for a peer before a second one is asked too.
 	HedgeAfter(op Op) time.Duration
 	// Again takes one retry or hedged request from the budget. It returns false if the

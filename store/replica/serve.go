@@ -70,6 +70,7 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 }
 
 func (s *Store) handleRange(ctx context.Context, r store.Range, request readRequest) (reply readReply, err error) {
+	lend(s.lender, shelfOfRange, r)
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
 		switch {
 		case request.Count:
@@ -96,6 +97,7 @@ func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, 
 		}
 		ks[i] = k
 	}
+	lend(s.lender, shelfOfKey, ks...)
 	var rows []crdt.Row
 	err := s.readHere(ctx, request.Partition, request.Demand, func() (err error) {
 		rows, err = s.getLocal(ks)
@@ -114,6 +116,7 @@ func (s *Store) handleCounts(ctx context.Context, request readRequest) (reply re
 			return readReply{}, errMalformed
 		}
 	}
+	lend(s.lender, shelfOfRange, request.Counted...)
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
 		reply.Counts, err = s.countLocal(request.Counted)
 		return err
@@ -218,6 +221,7 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 	if len(reply.Rows) != len(ks) {
 		return nil, errMalformed
 	}
+	readAt(ctx, s, node, shelfOfKey, ks...)
 	rows := make([]crdt.Row, len(ks))
 	for i, b := range reply.Rows {
 		row, _, err := crdt.ConsumeRow(b)
@@ -231,6 +235,7 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 
 // countRemote counts ranges on another node.
 func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, rs []store.Range) ([]int, error) {
+	defer readAt(ctx, s, node, shelfOfRange, rs...)
 	var reply readReply
 	err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: rs}, &reply)
 	if err != nil || len(reply.Counts) == len(rs) {
@@ -254,6 +259,7 @@ func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partiti
 	if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Range: &r}, &reply); err != nil {
 		return nil, err
 	}
+	readAt(ctx, s, node, shelfOfRange, r)
 	return reply.entries()
 }
 

@@ -82,7 +82,7 @@ type nothing struct{}
 func (nothing) Ready(*ring.Ring) bool            { return true }
 func (nothing) HandedOver(*ring.Ring, bool) bool { return true }
 
-// Store is a node's part of the replicated store. It implements store.Rows and
+// Store is a node's part of the replicated store. It implements store.Rows, store.Loans and
 // store.ChangeLog and is safe for concurrent use.
 type Store struct {
 	cfg     Config
@@ -126,6 +126,8 @@ type Store struct {
 	guard      guard
 	seldom     rate.Sometimes // limits warnings about peers that run a later build
 	refusals   refusals
+	lender     *lender
+	borrower   *borrower
 
 	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
 	lastLocal   atomic.Int64 // time from the start to the last client write coordinated here
@@ -151,6 +153,7 @@ func Open(cfg Config) (*Store, error) {
 		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
 		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})}, done: crew.New(),
+		lender: newLender(), borrower: newBorrower(),
 	}
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -229,6 +232,7 @@ func (s *Store) register() {
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
+	handle(s, protoRecall, unlessDraining(s, s.handleRecall))
 	for version := range Wire {
 		handle(s, writeProtocol(version+1), unlessDraining(s, s.handleWrite))
 	}

@@ -1,0 +1,124 @@
+package replica_test
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+// readAll reads and counts rows in one batch each, with an absent row after every one.
+func (c *cluster) readAll(ctx context.Context, on p2p.NodeID, written map[store.Key]string) {
+	c.t.Helper()
+	var ks []store.Key
+	var rs []store.Range
+	for _, k := range slices.SortedFunc(maps.Keys(written), store.Key.Compare) {
+		ks = append(ks, k, key(int(k.Slot), "absent"))
+	}
+	for _, k := range ks {
+		rs = append(rs, store.Range{Slot: k.Slot, Family: k.Family, Prefix: k.Sort, Limit: 10})
+	}
+	rows, err := c.on(on).GetMany(ctx, ks)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	counts, err := c.on(on).CountMany(ctx, rs)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for i, k := range ks {
+		if birth, _ := rows[i].Last(); string(birth.Value) != written[k] || counts[i] != 1-i%2 {
+			c.t.Fatalf("%v is %.20q and counts as %d, want %.20q", k, birth.Value, counts[i], written[k])
+		}
+	}
+}
+
+// readsBy returns how many reads of any kind a node has sent to each peer.
+func (c *cluster) readsBy(from p2p.NodeID, during func()) map[p2p.NodeID]int64 {
+	c.net.ResetTraffic()
+	during()
+	reads := map[p2p.NodeID]int64{}
+	for flow, volume := range c.net.Traffic() {
+		if flow.From == from && slices.Contains([]string{"replica/read", "replica/lookup/2", "replica/recall/2"}, flow.Protocol) {
+			reads[flow.To] += volume.Messages
+		}
+	}
+	return reads
+}
+
+func TestABatchTakesOneRequestToEachOfFewPeers(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 6, 6, lan, func(c *cluster) {
+		written := c.fill(200, "v")
+		c.settle()
+		ks := slices.Collect(maps.Keys(written))
+		reads := c.readsBy(id(0), func() {
+			if _, err := c.on(id(0)).GetMany(c.t.Context(), ks); err != nil {
+				t.Fatal(err)
+			}
+		})
+		// Any three of five peers have all that this node lacks.
+		if len(reads) > 3 || slices.Max(slices.Collect(maps.Values(reads))) > 1 {
+			t.Errorf("asked %v", reads)
+		}
+		c.readAll(c.t.Context(), id(0), written)
+		c.readAll(quorum(), id(0), written)
+	})
+}
+
+func TestABatchIsReadElsewhereIfAPeerHangsOrIsGone(t *testing.T) {
+	t.Parallel()
+	for name, fail := range map[string]func(*cluster, p2p.NodeID){"hangs": (*cluster).hang, "is gone": (*cluster).crash} {
+		for peer := 1; peer < 6; peer++ {
+			simulateBits(t, 6, 6, trusting, func(c *cluster) {
+				written := c.fill(200, "v")
+				c.settle()
+				fail(c, id(peer))
+				fail(c, id(peer%5+1))
+				began := time.Now()
+				if c.readAll(c.t.Context(), id(0), written); time.Since(began) > time.Second/2 {
+					t.Errorf("%s %s: the reads took %v", id(peer), name, time.Since(began))
+				}
+			})
+		}
+	}
+}
+
+func TestABatchIsReadFromEarlierBuilds(t *testing.T) {
+	t.Parallel()
+	amongEarlier(t, func(c *cluster, _ int, _ []p2p.NodeID, other p2p.NodeID) {
+		written := c.fill(50, "v")
+		c.settle()
+		c.readAll(c.t.Context(), other, written)
+	})
+}
+
+func TestABatchMayBeLargerThanAMessage(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 6, 4, lan, func(c *cluster) {
+		written := c.fill(64, strings.Repeat("v", 200<<10))
+		c.settle()
+		c.readAll(c.t.Context(), id(0), written)
+	})
+}
+
+func TestABatchHasWhatItsSessionWrote(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 6, 6, trusting, func(c *cluster) {
+		k, owners, _ := c.away()
+		written := c.fill(50, "v")
+		c.settle()
+		c.net.Partition(owners[:1], owners[1:])
+		ctx, _ := session(1, "")
+		c.write(ctx, owners[0], put(k, "on one owner"))
+		written[k] = "on one owner"
+		for range 10 {
+			c.readAll(ctx, id(0), written)
+		}
+	})
+}
