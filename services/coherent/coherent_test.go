@@ -2,8 +2,11 @@ package coherent_test
 
 import (
 	"testing"
+	"time"
 
 	"grapevine/services/coherent"
+	"grapevine/services/social"
+	"grapevine/store"
 )
 
 func newCache(t *testing.T) *coherent.Cache[string] {
@@ -71,5 +74,34 @@ func TestOnlyACacheThatNobodyAsksIsShed(t *testing.T) {
 	}
 	if c.Shed(); c.Figures().Entries != 0 {
 		t.Error("a cache that nobody asked kept its values")
+	}
+}
+
+// versions is a store.Loans with a version for each slot.
+type versions struct {
+	store.Loans
+	of map[store.Slot]uint64
+}
+
+func (v versions) Version(slot store.Slot, _ ...store.Family) uint64 { return v.of[slot] }
+
+func TestABorrowedValueLastsAsLongAsTheVersionOfItsSlot(t *testing.T) {
+	t.Parallel()
+	c, loans := newCache(t), versions{of: map[store.Slot]uint64{7: 100, 8: 100}}
+	c.Borrow(loans)
+	id, other := social.OrderedID(7, time.Now()), social.OrderedID(8, time.Now())
+	c.Put(id, "old", c.Drops(id))
+	c.Put(other, "other", c.Drops(other))
+	before := c.Drops(id)
+	loans.of[7]++
+	c.Put(id, "read before the change", before)
+	if v, ok := c.Get(id); ok {
+		t.Errorf("%q outlived the change", v)
+	}
+	c.Put(id, "new", c.Drops(id))
+	for key, want := range map[string]string{id: "new", other: "other"} {
+		if v, _ := c.Get(key); v != want {
+			t.Errorf("got %q, want %q", v, want)
+		}
 	}
 }

@@ -1,0 +1,102 @@
+package node_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/services/social"
+)
+
+// homeOf returns the posts of somebody's home as a node encodes them for a request without a session.
+func (w *town) homeOf(name string, node int, query string) string {
+	w.t.Helper()
+	var home struct{ Items json.RawMessage }
+	who := &account{}
+	who.Session.Token = w.tokens[name]
+	w.expect(http.StatusOK, node, who, "GET", "/v1/timelines/home"+query, nil, &home)
+	return string(home.Items)
+}
+
+func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
+	inTown(t, 6, func(w *town) {
+		ctx, ada, bob := w.t.Context(), w.as("ada", 1), w.as("bob", 2)
+		w.done(ada.Follow(ctx, "me", "@bob"))
+		post, other := w.says("bob", 3, "grapes"), w.says("bob", 4, "olives")
+		moderate := func(act social.Act) func() error {
+			return func() error {
+				return errorOf(w.as("mia", 5).Moderate(ctx, social.NewAction{Action: act, User: "@bob", Reason: "the rules"}))
+			}
+		}
+		before := ""
+		for _, change := range []struct {
+			name string
+			do   func() error
+		}{
+			{"a post", func() error { return errorOf(bob.Post(ctx, client.NewPost{Text: "figs"})) }},
+			{"an edit", func() error { return errorOf(bob.EditPost(ctx, post, "sour grapes")) }},
+			{"a like", func() error { return ada.Like(ctx, post) }},
+			{"a like by another", func() error { return w.as("mia", 0).Like(ctx, post) }},
+			{"a bookmark", func() error { return ada.Bookmark(ctx, post) }},
+			{"a repost", func() error { return ada.Repost(ctx, post) }},
+			{"a deletion", func() error { return bob.DeletePost(ctx, other) }},
+			{"a muted word", func() error { return ada.MuteWords(ctx, "figs") }},
+			{"a mute", func() error { return ada.MuteUser(ctx, "me", "@bob") }},
+			{"its end", func() error { return ada.UnmuteUser(ctx, "me", "@bob") }},
+			{"a suspension", moderate(social.ActSuspend)},
+			{"its end", moderate(social.ActRestore)},
+			{"a block", func() error { return ada.BlockUser(ctx, "me", "@bob") }},
+			{"its end", func() error { return ada.UnblockUser(ctx, "me", "@bob") }},
+			{"a follow", func() error { return ada.Follow(ctx, "me", "@bob") }},
+		} {
+			w.done(change.do())
+			time.Sleep(6 * time.Second) // counts may be five seconds old
+			want := w.homeOf("ada", 0, "?consistency=quorum")
+			if want == before {
+				w.t.Errorf("%s changes nothing", change.name)
+			}
+			before = want
+			for node := range 2 * len(w.nodes) {
+				if got := w.homeOf("ada", node/2, ""); got != want {
+					w.t.Fatalf("after %s, node %d shows\n%s, want\n%s", change.name, node/2, got, want)
+				}
+			}
+		}
+		w.done(ada.LogOut(ctx))
+		for node := range w.nodes {
+			w.refused(http.StatusUnauthorized, "")(w.as("ada", node).Home(ctx, firstPage))
+		}
+	})
+}
+
+func TestAHomeThatIsReadAgainTakesAtMostOneRequestToEachPeer(t *testing.T) {
+	inTown(t, 6, func(w *town) {
+		for i := range 20 {
+			name := fmt.Sprint("author", i)
+			w.tokens[name] = w.signUp(i%6, name).Session.Token
+			w.done(w.as("ada", 0).Follow(w.t.Context(), "me", "@"+name))
+			w.done(w.as(name, 0).Post(w.t.Context(), client.NewPost{Text: "news"}))
+		}
+		w.rest()
+		for node, n := range w.nodes {
+			for range 5 { // what a hedge has read is not kept
+				w.homeOf("ada", node, "")
+			}
+			time.Sleep(6 * time.Second)
+			w.net.ResetTraffic()
+			if home := w.homeOf("ada", node, ""); strings.Count(home, `"news"`) != 20 {
+				w.t.Fatalf("the home is %s", home)
+			}
+			for flow, sent := range w.net.Traffic() {
+				reads := flow.Protocol == "replica/read" || flow.Protocol == "replica/lookup/2"
+				if flow.From == n.id && (reads || flow.Protocol == "replica/recall/2" && sent.Messages > 1) {
+					w.t.Errorf("%v: %d requests", flow, sent.Messages)
+				}
+			}
+		}
+	})
+}
