@@ -14,15 +14,11 @@ import (
 
 var errGoals = errors.New("not every goal was met")
 
-// benchNodes is the size of the cluster that bench starts.
-const benchNodes = 3
-
 // runBench measures the running testnet, or starts one for the measurement.
 func runBench(ctx context.Context, o *options) (err error) {
 	c, err := cluster.Open(o.dir())
 	running := err == nil
 	if errors.Is(err, cluster.ErrNotRunning) {
-		o.nodes = benchNodes
 		c, err = startTemporary(ctx, o, "bench")
 	}
 	if c != nil && !running {

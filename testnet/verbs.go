@@ -126,6 +126,7 @@ func checkFlags(f *flag.FlagSet, o *options) {
 }
 
 func benchFlags(f *flag.FlagSet, o *options) {
+	f.IntVar(&o.nodes, "n", 3, "number of nodes; the goals are for 3, each of which has all data")
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
 	f.IntVar(&o.rounds, "rounds", 3, "rounds; the median counts")
 	f.IntVar(&o.clients, "clients", 64, "clients, each with a connection of its own")

@@ -51,20 +51,29 @@ func (b *bench) puts() []*series {
 	})
 }
 
-// lists returns what posts to the homes of readers, and reads of these homes, are compared
-// with.
-func (b *bench) lists(people int) (posts, homes []*series) {
+// lists returns what posts to the homes of readers, reads of these homes, and their mixture are
+// compared with.
+func (b *bench) lists(people int) (posts, homes, both []*series) {
 	if b.homes == nil {
-		return nil, nil
+		return nil, nil, nil
 	}
-	return b.peer(fmt.Sprintf("a row in PostgreSQL and %d lists in Redis", degree), goalLists, func(ctx context.Context, client, n int) error {
-			readers := make([]int, degree)
-			for i := range readers {
-				readers[i] = (client + i + 1) % people
+	post := func(ctx context.Context, client, n int) error {
+		readers := make([]int, degree)
+		for i := range readers {
+			readers[i] = (client + i + 1) % people
+		}
+		return b.homes.Post(ctx, client, text(n), readers)
+	}
+	read := func(ctx context.Context, client, _ int) error {
+		_, err := b.homes.Home(ctx, client, page)
+		return err
+	}
+	return b.peer(fmt.Sprintf("a row in PostgreSQL and %d lists in Redis", degree), goalLists, post),
+		b.peer("a list in Redis and 40 rows in PostgreSQL", goalShown, read),
+		b.peer("the same mixture in PostgreSQL and Redis", 0, func(ctx context.Context, client, n int) error {
+			if writes(client, n) {
+				return post(ctx, client, n)
 			}
-			return b.homes.Post(ctx, client, text(n), readers)
-		}), b.peer("a list in Redis and 40 rows in PostgreSQL", goalShown, func(ctx context.Context, client, _ int) error {
-			_, err := b.homes.Home(ctx, client, page)
-			return err
+			return read(ctx, client, n)
 		})
 }

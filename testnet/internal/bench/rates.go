@@ -214,16 +214,29 @@ func (b *bench) crowd(ctx context.Context) error {
 	}
 	posts := b.posting(b.posts(fmt.Sprintf("posts, each to the homes of %d", degree), b.Clients, people))
 	homes := b.over(fmt.Sprintf("reads of home, of %d authors", degree), b.addrs(), by(people, readHome), nil)
-	listed, shown := b.lists(len(people))
-	if err := b.interleave(ctx, slices.Concat([]*series{posts.series, homes}, listed, shown)...); err != nil {
+	mixed := b.posting(b.over(fmt.Sprintf("the same, while 1 request of %d is a post", mixture), b.addrs(), func(client, n int) []byte {
+		if writes(client, n) {
+			return writePost(people[client], n)
+		}
+		return readHome(people[client], n)
+	}, nil))
+	listed, shown, both := b.lists(len(people))
+	if err := b.interleave(ctx, slices.Concat([]*series{posts.series, homes, mixed.series}, listed, shown, both)...); err != nil {
 		return err
 	}
 	b.report.rates(posts.series, listed...)
 	b.report.add(Line{What: "  delivered to homes", Value: loadgen.Median(posts.sustained) * degree, Unit: "1/s",
 		Note: "until all were there"})
 	b.report.rates(homes, shown...)
+	b.report.rates(mixed.series, both...)
 	return nil
 }
+
+// mixture is among how many requests one is a post. In a crowd, nearly every read then finds news.
+const mixture = 20
+
+// writes reports whether the n-th request of a client is that post.
+func writes(client, n int) bool { return (client+n)%mixture == 0 }
 
 // apps measures requests as careful apps send them, beside the plain ones.
 func (b *bench) apps(ctx context.Context) error {
