@@ -22,6 +22,14 @@ func (w *town) homeOf(name string, node int, query string) string {
 	return string(home.Items)
 }
 
+// profileOf returns an account with its counts, likewise.
+func (w *town) profileOf(name string, node int, query string) string {
+	w.t.Helper()
+	var profile json.RawMessage
+	w.expect(http.StatusOK, node, nil, "GET", "/v1/users/@"+name+query, nil, &profile)
+	return string(profile)
+}
+
 func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
 	inTown(t, 6, func(w *town) {
 		ctx, ada, bob := w.t.Context(), w.as("ada", 1), w.as("bob", 2)
@@ -31,6 +39,9 @@ func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
 			return func() error {
 				return errorOf(w.as("mia", 5).Moderate(ctx, social.NewAction{Action: act, User: "@bob", Reason: "the rules"}))
 			}
+		}
+		shown := func(node int, query string) string {
+			return w.homeOf("ada", node, query) + w.profileOf("ada", node, query)
 		}
 		before := ""
 		for _, change := range []struct {
@@ -52,16 +63,17 @@ func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
 			{"a block", func() error { return ada.BlockUser(ctx, "me", "@bob") }},
 			{"its end", func() error { return ada.UnblockUser(ctx, "me", "@bob") }},
 			{"a follow", func() error { return ada.Follow(ctx, "me", "@bob") }},
+			{"a follower", func() error { return w.as("mia", 0).Follow(ctx, "me", "@ada") }},
 		} {
 			w.done(change.do())
 			time.Sleep(6 * time.Second) // counts may be five seconds old
-			want := w.homeOf("ada", 0, "?consistency=quorum")
+			want := shown(0, "?consistency=quorum")
 			if want == before {
 				w.t.Errorf("%s changes nothing", change.name)
 			}
 			before = want
 			for node := range 2 * len(w.nodes) {
-				if got := w.homeOf("ada", node/2, ""); got != want {
+				if got := shown(node/2, ""); got != want {
 					w.t.Fatalf("after %s, node %d shows\n%s, want\n%s", change.name, node/2, got, want)
 				}
 			}

@@ -62,6 +62,15 @@ func (c *Cache[V]) Borrowed(ctx context.Context, slot store.Slot) bool {
 	return c.loans != nil && c.loans.Borrowed(ctx, slot)
 }
 
+// Version returns that of some families in a borrowed slot, for values that outlive it, or that no
+// Cache holds. It is 0 if the slot is not borrowed, or loans is nil.
+func Version(ctx context.Context, loans store.Loans, slot store.Slot, families ...store.Family) uint64 {
+	if loans == nil || !loans.Borrowed(ctx, slot) {
+		return 0
+	}
+	return loans.Version(slot, families...)
+}
+
 // Expect prepares for Borrowed, without waiting.
 func (c *Cache[V]) Expect(ctx context.Context, slot store.Slot) {
 	if c.loans != nil {

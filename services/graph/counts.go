@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/coherent"
 	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -17,8 +18,12 @@ const MaxCount = 1_000_000
 // counted holds cached counts and the time when they were computed.
 type counted struct {
 	social.RelationCounts
-	at time.Time
+	at      time.Time
+	version uint64 // of the rows, if they were borrowed
 }
+
+// countedFamilies are those from which counts are made.
+var countedFamilies = []store.Family{schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked}
 
 const countedBytes = 192
 
@@ -37,12 +42,14 @@ const (
 
 // Counts returns the numbers of followers, accounts followed and friends of a user.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
-	current := s.current(ctx, schema.User(user).Slot)
-	if c, ok := s.counts.Get(user); ok && (c.cheap() && current || !c.cheap() && s.now().Sub(c.at) < costLife) {
+	slot := schema.User(user).Slot
+	version := coherent.Version(ctx, s.loans, slot, countedFamilies...)
+	current := version != 0 || s.current(ctx, slot)
+	if c, ok := s.counts.Get(user); ok && (c.cheap() && current && c.version == version || !c.cheap() && s.now().Sub(c.at) < costLife) {
 		return c.RelationCounts, nil
 	}
 	drops := s.counts.Drops(user)
-	c := counted{at: s.now()}
+	c := counted{at: s.now(), version: version}
 	var err error
 	if c.RelationCounts, err = s.count(ctx, user); err != nil {
 		return c.RelationCounts, err

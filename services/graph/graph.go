@@ -44,7 +44,7 @@ type Config struct {
 	// session there. If so, a cache entry that Invalidate has not dropped is valid. Nil
 	// means never; then only counts that are slow to compute are cached.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Loans, which may be nil, lets blocks, mutes and follows of other slots be cached too.
+	// Loans, which may be nil, lets the caches answer for other slots too.
 	Loans store.Loans
 	// CacheBytes bounds each of the three caches: of blocks and mutes, of follows, and of
 	// counts. 0 means 8 MiB.
@@ -57,6 +57,7 @@ type Service struct {
 	users    Directory
 	now      func() time.Time
 	current  func(context.Context, store.Slot) bool
+	loans    store.Loans // may be nil
 	barred   *coherent.Cache[barred]
 	followed *coherent.Cache[followed]
 	counts   *coherent.Cache[counted]
@@ -89,7 +90,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	hidden.Borrow(cfg.Loans, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute)
 	follows.Borrow(cfg.Loans, schema.FamilyFollowing)
-	return &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, current: cfg.Current, barred: hidden, followed: follows, counts: counts}, nil
+	return &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, current: cfg.Current, loans: cfg.Loans, barred: hidden, followed: follows, counts: counts}, nil
 }
 
 // caches reports whether a reader's blocks, mutes and follows may be cached.

@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/coherent"
 	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
 // Likes, reposts and replies are counted in the post's slot. Counts up to countSmall stay
-// cached until one changes, if this node is notified of changes. Larger counts would be
-// recomputed after each of many likes, and a node is not notified of changes in
-// partitions that it does not own: these may be up to countAge old.
+// cached until one changes. Larger counts would be recomputed after each of many likes, and those
+// in slots that this node does not own after a like of any post there: these may be up to countAge old.
 const (
 	countAge   = 5 * time.Second
 	countSmall = 1000
@@ -81,15 +81,7 @@ func (s *Service) unchanged(ctx context.Context, slot store.Slot, c counted) boo
 	if c.version == 0 {
 		return s.current(ctx, slot)
 	}
-	return c.version == s.countVersion(ctx, slot)
-}
-
-// countVersion returns the version of what is counted in a slot, or 0 unless that is borrowed.
-func (s *Service) countVersion(ctx context.Context, slot store.Slot) uint64 {
-	if s.loans == nil || !s.loans.Borrowed(ctx, slot) {
-		return 0
-	}
-	return s.loans.Version(slot, countedKinds[:]...)
+	return c.version == coherent.Version(ctx, s.loans, slot, countedKinds[:]...)
 }
 
 // count computes and caches the counts of the posts at the indexes in wanted.
@@ -98,7 +90,7 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 	ranges := make([]store.Range, 0, len(countedKinds)*len(wanted))
 	for n, i := range wanted {
 		id := posts[i].post.ID
-		drops[n], versions[n] = s.tallies.Drops(id), s.countVersion(ctx, posts[i].slot)
+		drops[n], versions[n] = s.tallies.Drops(id), coherent.Version(ctx, s.loans, posts[i].slot, countedKinds[:]...)
 		for _, family := range countedKinds {
 			ranges = append(ranges, schema.Of(family, id, "", false, social.MaxCount))
 		}

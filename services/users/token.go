@@ -130,8 +130,9 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	}
 	current := s.current(ctx, t.slot)
 	changes := s.tokens.count(t.slot).Load()
-	if !current && s.loans != nil && s.loans.Borrowed(ctx, t.slot) {
-		current, changes = true, changes+s.loans.Version(t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
+	if !current {
+		version := coherent.Version(ctx, s.loans, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
+		current, changes = version != 0, changes+version
 	}
 	if current && t.goodAt.Load() == changes+1 {
 		return t.Identity, nil
