@@ -20,6 +20,7 @@ import (
 // never cached after it. Cache is safe for concurrent use.
 type Cache[V any] struct {
 	values *otter.Cache[string, any] // of entry[V]: each instantiation of otter adds to the program about half a MiB
+	counts *stats.Counter
 	shards [256]shard
 	asked  atomic.Uint64 // lookups until the last Shed
 
@@ -34,6 +35,12 @@ type entry[V any] struct {
 	version uint64
 }
 
+// evictions takes only those from otter, for which an outdated value is a hit.
+type evictions struct{ *stats.Counter }
+
+func (evictions) RecordHits(int)   {}
+func (evictions) RecordMisses(int) {}
+
 type shard struct {
 	mu    sync.Mutex
 	drops uint64
@@ -42,13 +49,14 @@ type shard struct {
 // New returns a cache that holds at most maxBytes, as measured by weigh. It fails only
 // when maxBytes is out of range.
 func New[V any](maxBytes uint64, weigh func(key string, v V) uint32) (*Cache[V], error) {
+	counts := stats.NewCounter()
 	values, err := otter.New(&otter.Options[string, any]{
 		MaximumWeight: maxBytes,
 		Weigher:       func(key string, v any) uint32 { return weigh(key, v.(*entry[V]).value) },
-		StatsRecorder: stats.NewCounter(),
+		StatsRecorder: evictions{counts},
 		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
 	})
-	return &Cache[V]{values: values}, err
+	return &Cache[V]{values: values, counts: counts}, err
 }
 
 // Borrow lets a new cache hold values of slots that other nodes own. Its keys are ids, and each value
@@ -101,8 +109,10 @@ func (c *Cache[V]) shard(key string) *shard {
 func (c *Cache[V]) Get(key string) (v V, ok bool) {
 	held, _ := c.values.GetIfPresent(key)
 	if e, ok := held.(*entry[V]); ok && e.version == c.version(e.slot) {
+		c.counts.RecordHits(1)
 		return e.value, true
 	}
+	c.counts.RecordMisses(1)
 	return v, false
 }
 
@@ -141,7 +151,7 @@ func (c *Cache[V]) Drop(key string) {
 // Shed empties the cache if nobody has looked into it since the last call. Values that were made
 // under load lie scattered among its garbage, and hold several times their size of the heap.
 func (c *Cache[V]) Shed() {
-	if asked := c.values.Stats().Requests(); c.asked.Swap(asked) == asked {
+	if asked := c.counts.Snapshot().Requests(); c.asked.Swap(asked) == asked {
 		c.values.InvalidateAll()
 	}
 }
@@ -163,7 +173,7 @@ type Measured interface {
 
 // Figures implements Measured.
 func (c *Cache[V]) Figures() Figures {
-	s := c.values.Stats()
+	s := c.counts.Snapshot()
 	return Figures{
 		Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions,
 		Entries: c.values.EstimatedSize(), Bytes: c.values.WeightedSize(),

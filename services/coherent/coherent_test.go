@@ -104,4 +104,7 @@ func TestABorrowedValueLastsAsLongAsTheVersionOfItsSlot(t *testing.T) {
 			t.Errorf("got %q, want %q", v, want)
 		}
 	}
+	if f := c.Figures(); f.Hits != 2 || f.Misses != 1 {
+		t.Errorf("%+v", f)
+	}
 }

@@ -39,9 +39,9 @@ type source struct {
 
 	// The rest is guarded by borrower.mu.
 	lends            []store.Partition
-	running, waiting *round // either may be nil
-	from             uint64 // the number of its next recall
-	wanted           []store.Partition
+	running, waiting *round            // either may be nil
+	next             uint64            // the number of its next recall
+	wanted           []store.Partition // whose vectors the next round asks for
 }
 
 // round is one request for recalls. All who wait when it begins share it.
@@ -65,7 +65,7 @@ func newBorrower() *borrower {
 }
 
 func (b *borrower) counter(s shelf) *atomic.Uint32 {
-	return &b.recalled[uint32(s)*0x9e3779b1>>(32-recalledBits)]
+	return &b.recalled[uint32(s)*0x9e3779b1>>(32-recalledBits)] // Fibonacci hashing
 }
 
 // Version implements store.Loans.
@@ -200,7 +200,7 @@ func (s *Store) beginRound(from *source) recallRequest {
 	overdue := time.Now().Add(s.recallPatience())
 	s.borrower.mu.Lock()
 	defer s.borrower.mu.Unlock()
-	request := recallRequest{From: from.from, Vectors: from.wanted}
+	request := recallRequest{From: from.next, Vectors: from.wanted}
 	from.running, from.waiting, from.wanted = from.waiting, nil, nil
 	from.running.number, from.running.overdue = s.borrower.clock.Add(1), overdue
 	return request
@@ -222,7 +222,7 @@ func (s *Store) endRound(from *source, request recallRequest, reply *recallReply
 			l.vector.Store(has)
 		}
 	}
-	if from.from = reply.Next; reply.Served != nil {
+	if from.next = reply.Next; reply.Served != nil {
 		from.heard.Store(from.running.number)
 	}
 	close(from.running.done)
