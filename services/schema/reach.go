@@ -80,7 +80,7 @@ func Surely(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row
 // ScanEach scans some ranges at once: each may take a round trip.
 func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]store.Entry, error) {
 	found := make([][]store.Entry, len(rs))
-	group, ctx := errgroup.WithContext(ctx)
+	var group errgroup.Group
 	for i, r := range rs {
 		group.Go(func() (err error) {
 			found[i], err = rows.Scan(ctx, r)
