@@ -8,13 +8,18 @@ import (
 	"testing"
 )
 
-// cacheMetric reads a figure of a cache from a node's metrics, -1 when it is not
-// there.
+// cacheMetric reads a figure of a cache.
 func (s *simulation) cacheMetric(i int, figure, cache string) float64 {
+	s.t.Helper()
+	return s.metric(i, `grapevine_cache_`+figure+`{cache="`+cache+`"}`)
+}
+
+// metric reads a series from a node's metrics, -1 when it is not there.
+func (s *simulation) metric(i int, series string) float64 {
 	s.t.Helper()
 	w := httptest.NewRecorder()
 	s.nodes[i].Handler().ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
-	found := regexp.MustCompile(`(?m)^grapevine_cache_` + figure + `\{cache="` + cache + `"\} (\S+)$`).FindStringSubmatch(w.Body.String())
+	found := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(series) + ` (\S+)$`).FindStringSubmatch(w.Body.String())
 	if found == nil {
 		return -1
 	}

@@ -297,7 +297,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	})
 	n.addCache(n.fanout.Invalidate)
 	var err error
-	if news, err = newProgress(n.deps.Broadcaster, n.log, n.fanout.Done); err != nil {
+	if news, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {
 		return err
 	}
 	n.parts.add("the topic of progress", news.topic.Close)

@@ -4,39 +4,52 @@ import (
 	"context"
 	"encoding/binary"
 	"log/slog"
+	"maps"
+	"slices"
+	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/services/fanout"
 	"grapevine/store"
+	"grapevine/store/ring"
 )
 
-// progressTopic carries the writes whose consequences are complete, from the leaders of
-// partitions to the other owners.
-const progressTopic = "progress"
+// Progress is the writes whose consequences are complete. The leaders of partitions send it to the
+// other owners with protoProgress, one-way, so that a node hears only of what it stores. If that
+// fails it goes on progressTopic, which all builds read and which finds a way around a broken link,
+// but brings every message to every node several times.
+const protoProgress, progressTopic = "node/progress", "progress"
+
+// progressPatience is how long the owners may take to be connected. progressDetour is how long
+// progress goes by gossip after a failure.
+const progressPatience, progressDetour = time.Second, 10 * time.Second
 
 // progressChunk bounds the writes in one message.
 const progressChunk = 8192
 
-// progressQueue bounds the messages that wait to be published. If one is dropped, other
+// progressQueue bounds the messages that wait to be sent. If one is dropped, other
 // owners may repeat the work.
 const progressQueue = 16
 
 // maxRules is greater than any rules version and less than any replica incarnation.
 const maxRules = causal.Replica(1<<32 - 1)
 
-// progress publishes the progress of the fan-out without blocking it.
+// progress tells the other owners of the progress of the fan-out, without blocking it.
 type progress struct {
-	topic p2p.Topic
-	queue chan []byte
-	log   *slog.Logger
+	transport p2p.Transport
+	topic     p2p.Topic
+	alive     func(p2p.NodeID) bool
+	ring      func() *ring.Ring
+	log       *slog.Logger
+	queue     chan []store.Seen
 }
 
-// newProgress joins the topic and passes messages of other nodes to done. Messages from
-// builds with older rules are ignored: they may have derived only some of the
-// consequences, so an owner with this build derives the rest.
-func newProgress(b p2p.Broadcaster, log *slog.Logger, done func([]store.Seen)) (*progress, error) {
-	topic, err := b.Join(progressTopic, func(_ p2p.NodeID, message []byte) {
+// newProgress passes messages of other nodes to done. Messages from builds with older rules are
+// ignored: they may have derived only some of the consequences, so an owner with this build derives
+// the rest.
+func newProgress(deps Deps, ring func() *ring.Ring, log *slog.Logger, done func([]store.Seen)) (*progress, error) {
+	hear := func(_ p2p.NodeID, message []byte) {
 		rules, seen, err := decodeSeen(message)
 		if err != nil {
 			log.Debug("news of fan-out not understood", "error", err)
@@ -45,37 +58,73 @@ func newProgress(b p2p.Broadcaster, log *slog.Logger, done func([]store.Seen)) (
 		if rules >= fanout.Rules {
 			done(seen)
 		}
-	})
+	}
+	topic, err := deps.Broadcaster.Join(progressTopic, hear)
 	if err != nil {
 		return nil, err
 	}
-	return &progress{topic: topic, queue: make(chan []byte, progressQueue), log: log}, nil
+	deps.Transport.Handle(protoProgress, func(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+		hear(from, message)
+		return nil, nil
+	})
+	return &progress{deps.Transport, topic, deps.Members.Alive, ring, log, make(chan []store.Seen, progressQueue)}, nil
 }
 
-// announce queues writes for publishing. It never blocks.
+// announce queues writes to be told of. It never blocks.
 func (p *progress) announce(done []store.Seen) {
-	for len(done) > 0 {
-		n := min(len(done), progressChunk)
+	for chunk := range slices.Chunk(done, progressChunk) {
 		select {
-		case p.queue <- encodeSeen(done[:n]):
+		case p.queue <- chunk:
 		default:
 			return
 		}
-		done = done[n:]
 	}
 }
 
 func (p *progress) run(ctx context.Context) {
+	var failed time.Time
 	for {
 		select {
-		case message := <-p.queue:
-			if err := p.topic.Publish(ctx, message); err != nil && ctx.Err() == nil {
+		case done := <-p.queue:
+			if time.Since(failed) >= progressDetour {
+				err := p.send(ctx, done)
+				if err == nil {
+					continue
+				}
+				failed = time.Now()
+				p.log.Debug("news of fan-out goes by gossip", "error", err)
+			}
+			if err := p.topic.Publish(ctx, encodeSeen(done)); err != nil && ctx.Err() == nil {
 				p.log.Debug("news of fan-out not published", "error", err)
 			}
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// send tells each living peer of the writes to partitions that it owns or is coming to own.
+func (p *progress) send(ctx context.Context, done []store.Seen) error {
+	r, concerned := p.ring(), map[p2p.NodeID][]store.Seen{}
+	for _, s := range done {
+		for _, nodes := range [][]p2p.NodeID{r.Owners(s.Partition), r.Coming(s.Partition)} {
+			for _, node := range nodes {
+				concerned[node] = append(concerned[node], s)
+			}
+		}
+	}
+	delete(concerned, p.transport.Self())
+	ctx, cancel := context.WithTimeout(ctx, progressPatience)
+	defer cancel()
+	for _, peer := range slices.Sorted(maps.Keys(concerned)) {
+		if !p.alive(peer) {
+			continue
+		}
+		if err := p.transport.Send(ctx, peer, protoProgress, encodeSeen(concerned[peer])); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // rulesEntry is the partition number of the first entry of each message. That entry is

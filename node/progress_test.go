@@ -3,44 +3,147 @@ package node
 import (
 	"encoding/binary"
 	"log/slog"
+	"maps"
 	"slices"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/p2p/simnet"
 	"grapevine/services/fanout"
 	"grapevine/store"
+	"grapevine/store/ring"
 )
-
-// oneTopic is a broadcaster that delivers messages to whoever joined.
-type oneTopic struct {
-	p2p.Topic
-	receive func(p2p.NodeID, []byte)
-}
-
-func (o *oneTopic) Join(_ string, receive func(p2p.NodeID, []byte)) (p2p.Topic, error) {
-	o.receive = receive
-	return o, nil
-}
 
 var aWrite = store.Seen{Partition: 7, Dot: causal.Dot{Replica: 1 << 63, Seq: 300}}
 
-func TestNewsOfABuildThatDerivesLessIsLetPass(t *testing.T) {
+// newsroom is six nodes that do nothing but tell of progress and hear of it.
+type newsroom struct {
+	t     *testing.T
+	net   *simnet.Network
+	ring  *ring.Ring
+	nodes map[p2p.NodeID]*progress
+
+	mu    sync.Mutex
+	heard map[p2p.NodeID][]store.Seen
+}
+
+// deaf is the transport of a build that knows progress only as gossip.
+type deaf struct{ p2p.Transport }
+
+func (deaf) Handle(string, p2p.Handler) {}
+
+// inNewsroom runs a test with nodes a to f, of which f is joining.
+func inNewsroom(t *testing.T, earlier p2p.NodeID, test func(*newsroom)) {
 	t.Parallel()
-	var heard []store.Seen
-	topic := &oneTopic{}
-	if _, err := newProgress(topic, slog.New(slog.DiscardHandler), func(done []store.Seen) { heard = append(heard, done...) }); err != nil {
-		t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		r := &newsroom{t: t, net: simnet.New(simnet.Options{}), nodes: map[p2p.NodeID]*progress{}, heard: map[p2p.NodeID][]store.Seen{}}
+		defer r.net.Close()
+		view := ring.NewView(ring.Cluster{ID: "news", PartitionBits: 4, Copies: 3})
+		for _, id := range []p2p.NodeID{"a", "b", "c", "d", "e", "f"} {
+			member := ring.Member{Node: id, Replica: causal.Replica(id[0]), State: ring.Active, Weight: 100}
+			if id == "f" {
+				member.State = ring.Joining
+			}
+			view.Set(member)
+			r.join(id, id == earlier)
+		}
+		r.ring = ring.New(view)
+		time.Sleep(time.Minute) // all see each other
+		test(r)
+	})
+}
+
+func (r *newsroom) join(id p2p.NodeID, earlier bool) {
+	net := r.net.Join(id, p2p.Addrs{})
+	deps := Deps{Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members()}
+	if earlier {
+		deps.Transport = deaf{deps.Transport}
 	}
-	unnumbered := appendSeen(nil, aWrite) // as builds said it that named no rules
-	topic.receive("peer", unnumbered)
-	if len(heard) > 0 {
-		t.Errorf("took %v for done", heard)
+	news, err := newProgress(deps, func() *ring.Ring { return r.ring }, slog.New(slog.DiscardHandler), func(done []store.Seen) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.heard[id] = append(r.heard[id], done...)
+	})
+	if err != nil {
+		r.t.Fatal(err)
 	}
-	topic.receive("peer", encodeSeen([]store.Seen{aWrite}))
-	if !slices.Equal(heard, []store.Seen{aWrite}) {
-		t.Errorf("of a node of this build heard %v", heard)
+	r.nodes[id] = news
+	go news.run(r.t.Context())
+}
+
+// hearing returns what each node hears after something is done.
+func (r *newsroom) hearing(do func()) map[p2p.NodeID][]store.Seen {
+	do()
+	time.Sleep(time.Second)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	defer clear(r.heard)
+	return maps.Clone(r.heard)
+}
+
+// announce has node a announce a write to each partition. It returns them, and what each node heard.
+func (r *newsroom) announce() (done []store.Seen, heard map[p2p.NodeID][]store.Seen) {
+	for p := range r.ring.Partitions() {
+		done = append(done, store.Seen{Partition: store.Partition(p), Dot: aWrite.Dot})
 	}
+	return done, r.hearing(func() { r.nodes["a"].announce(done) })
+}
+
+// expectOnlyOwnersToHear checks that each of some nodes hears once of what it stores, and of nothing else.
+func (r *newsroom) expectOnlyOwnersToHear(nodes ...p2p.NodeID) {
+	r.t.Helper()
+	done, heard := r.announce()
+	want := map[p2p.NodeID][]store.Seen{}
+	for _, node := range nodes {
+		want[node] = slices.DeleteFunc(slices.Clone(done), func(s store.Seen) bool {
+			return !slices.Contains(slices.Concat(r.ring.Owners(s.Partition), r.ring.Coming(s.Partition)), node)
+		})
+	}
+	if !maps.EqualFunc(heard, want, slices.Equal) {
+		r.t.Errorf("heard %v\nwant %v", heard, want)
+	}
+}
+
+func TestANodeHearsOnlyOfProgressInWhatItStores(t *testing.T) {
+	inNewsroom(t, "", func(r *newsroom) { r.expectOnlyOwnersToHear("b", "c", "d", "e", "f") })
+}
+
+func TestADeadOwnerKeepsNoProgressFromTheOthers(t *testing.T) {
+	inNewsroom(t, "", func(r *newsroom) {
+		r.net.Crash("b")
+		if done, heard := r.announce(); !slices.Equal(heard["c"], done) {
+			r.t.Errorf("before its death was known, another heard %v", heard["c"])
+		}
+		time.Sleep(time.Minute)
+		r.expectOnlyOwnersToHear("c", "d", "e", "f")
+	})
+}
+
+func TestAnEarlierBuildHearsOfProgressByGossip(t *testing.T) {
+	inNewsroom(t, "d", func(r *newsroom) {
+		for range 2 * progressDetour / time.Second {
+			if done, heard := r.announce(); !slices.Equal(heard["d"], done) {
+				r.t.Fatalf("it heard %v", heard["d"])
+			}
+		}
+	})
+}
+
+func TestNewsOfABuildThatDerivesLessIsLetPass(t *testing.T) {
+	inNewsroom(t, "", func(r *newsroom) {
+		unnumbered := appendSeen(nil, aWrite) // as builds said it that named no rules
+		if heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, unnumbered) }); len(heard) > 0 {
+			r.t.Errorf("took %v for done", heard)
+		}
+		heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, encodeSeen([]store.Seen{aWrite})) })
+		if !slices.Equal(heard["b"], []store.Seen{aWrite}) {
+			r.t.Errorf("of a node of this build heard %v", heard)
+		}
+	})
 }
 
 func TestBuildsThatKnowOfNoRulesReadTheNewsAllTheSame(t *testing.T) {

@@ -319,6 +319,30 @@ func TestADeadLeadersFanOutIsTakenOver(t *testing.T) {
 	})
 }
 
+func TestOwnersLeaveTheFanOutToALivingLeaderWithoutGossip(t *testing.T) {
+	inTown(t, 6, func(w *town) {
+		takenOver := func() (sum float64) {
+			for i := range w.nodes {
+				sum += w.metric(i, "grapevine_fanout_taken_over_total")
+			}
+			return sum
+		}
+		before := takenOver() // while the nodes joined
+		w.net.ResetTraffic()
+		for node, name := range []string{"mia", "ada", "bob"} {
+			w.says(name, node, "grapes")
+		}
+		if n := takenOver() - before; n != 0 || before < 0 {
+			w.t.Errorf("%v changes were taken over, and %v before", n, before)
+		}
+		for flow, sent := range w.net.Traffic() {
+			if flow.Protocol == "progress" {
+				w.t.Errorf("%v: %d messages of gossip", flow, sent.Messages)
+			}
+		}
+	})
+}
+
 func TestNoDeliveryIsLostWhileALeaderComesAndGoes(t *testing.T) {
 	for seed := range seeds(20) {
 		t.Run(fmt.Sprint("seed-", seed), func(t *testing.T) {

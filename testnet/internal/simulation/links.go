@@ -80,6 +80,7 @@ func (w *world) garbage(a Act) {
 	for _, protocol := range []string{"ack", "push", "hold", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write"} {
 		w.net.Inject(w.id(a.Node), w.id(a.Peer), "replica/"+protocol, noise)
 	}
+	w.net.Inject(w.id(a.Node), w.id(a.Peer), "node/progress", noise)
 	for _, topic := range []string{"ring", "progress"} {
 		w.net.InjectGossip(w.id(a.Node), topic, noise)
 	}
