@@ -19,7 +19,6 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/node/dns"
-	"grapevine/node/httpapi"
 	"grapevine/p2p"
 	"grapevine/p2p/libp2pnet"
 	"grapevine/p2p/swim"
@@ -204,8 +203,6 @@ func (m *Machine) bind(flag, addr string, encrypted *tls.Config) (net.Listener, 
 	l := listener{tcp, tcp.(*net.TCPListener)}
 	if encrypted != nil {
 		l.Listener = tls.NewListener(tcp, encrypted)
-	} else if flag == "--http" {
-		l.Listener = httpapi.Joining(l.tcp)
 	}
 	m.parts.add("the listener of "+flag, func() error {
 		if err := l.Close(); !errors.Is(err, net.ErrClosed) { // as the HTTP server usually did

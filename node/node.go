@@ -18,6 +18,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/node/config"
+	"grapevine/node/http1"
 	"grapevine/node/httpapi"
 	"grapevine/node/operator"
 	"grapevine/node/routing"
@@ -369,19 +370,20 @@ func (n *Node) Left() bool {
 // admin, it alone answers operators. At the end, the node first drains; see linger. It then
 // waits for requests in flight.
 func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
-	server := httpapi.Server(http.HandlerFunc(n.answer), n.log)
+	full := httpapi.Server(http.HandlerFunc(n.answer), n.log)
 	sparing := &sparingListener{Listener: api, log: n.log, room: n.deps.Room, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
-	server.ConnState = sparing.track
+	full.ConnState = sparing.track
 	listeners := []net.Listener{api}
 	if admin != nil {
 		listeners = append(listeners, admin)
-		server.BaseContext = func(l net.Listener) context.Context {
-			if l == admin {
+		full.BaseContext = func(l net.Listener) context.Context {
+			if l.Addr() == admin.Addr() {
 				return context.Background()
 			}
 			return httpapi.Apart(context.Background(), n.deps.Admin)
 		}
 	}
+	server := http1.New(full, httpapi.IsOrdinary)
 	failed := make(chan error, len(listeners))
 	var serving sync.WaitGroup
 	serving.Go(func() { failed <- server.Serve(sparing) })

@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http/httptest"
+	"net"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/node/http1"
 	"grapevine/services/social"
 )
 
@@ -20,11 +21,14 @@ import (
 func serve(t *testing.T, change func(*Config)) (*client.Client, *world) {
 	t.Helper()
 	a, w := newAPI(t, change)
-	s := httptest.NewUnstartedServer(nil)
-	s.Config = Server(a, a.Log)
-	s.Start()
-	t.Cleanup(s.Close)
-	c := client.New(s.URL, client.WithToken(aliceToken))
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := http1.New(Server(a, a.Log), IsOrdinary)
+	go s.Serve(l)
+	t.Cleanup(func() { s.Shutdown(context.Background()) })
+	c := client.New("http://"+l.Addr().String(), client.WithToken(aliceToken))
 	t.Cleanup(c.Close)
 	return c, w
 }

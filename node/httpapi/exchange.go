@@ -144,7 +144,7 @@ func (x *exchange) Write(b []byte) (int, error) {
 	if x.status == http.StatusNotModified {
 		return len(b), nil
 	}
-	if _, err := writeJoined(x.ResponseWriter, x.r, sent); err != nil {
+	if _, err := x.ResponseWriter.Write(sent); err != nil {
 		return 0, err
 	}
 	x.written += int64(len(b))

@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
 
+	"grapevine/node/client"
 	"grapevine/node/console"
 	"grapevine/node/trace"
 	"grapevine/services/changes"
@@ -221,6 +222,13 @@ func Server(h http.Handler, log *slog.Logger) *http.Server {
 		ConnContext:       withConnection,
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
+}
+
+// IsOrdinary reports whether a request needs nothing of its connection but a reply, so that
+// node/http1 may serve it. Streams, files and what is for operators need more.
+func IsOrdinary(r *http.Request) bool {
+	path := r.URL.Path
+	return strings.HasPrefix(path, "/v1/") && !isLive(path) && !isLease(r) && !isUpload(r) && !isContent(path) && !client.IsForOperators(path)
 }
 
 // noRoute handles requests that match no other pattern: a CORS preflight, 405 if the path
