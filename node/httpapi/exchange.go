@@ -30,6 +30,7 @@ type exchange struct {
 	timeout timeout
 	id      string
 	start   time.Time
+	body    []byte        // of the request, unless that is an upload
 	status  int           // 0 until the header is written
 	written int64         // bytes of the reply's body
 	span    *trace.Span   // nil without tracing
@@ -44,7 +45,10 @@ type exchange struct {
 }
 
 // Values of headers that replies share. Nothing changes a value in place.
-var noStore, noCache, noSniff, jsonType = []string{"no-store"}, []string{"private, no-cache"}, []string{"nosniff"}, []string{"application/json"}
+var (
+	noStore, noCache, noSniff = []string{"no-store"}, []string{"private, no-cache"}, []string{"nosniff"}
+	jsonType, byEncoding      = []string{"application/json"}, []string{"Accept-Encoding"}
+)
 
 type exchangeKey struct{}
 
@@ -59,8 +63,11 @@ func viewer(ctx context.Context) social.Identity { return exchangeOf(ctx).who }
 // ServeHTTP handles a request, and compresses the reply if that makes it shorter.
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if mayCompress(r) {
-		a.compressed(w, r)
-		return
+		if r.Header["Accept-Encoding"] != nil {
+			a.compressed(w, r)
+			return
+		}
+		w.Header()["Vary"] = byEncoding
 	}
 	a.serve(w, r)
 }

@@ -191,7 +191,7 @@ func (x *exchange) readBody() *fault {
 	if !isText(body) {
 		return newFault(badRequest, badField(body), "is not valid UTF-8, or has half of a surrogate pair")
 	}
-	x.r.Body = io.NopCloser(bytes.NewReader(body))
+	x.body, x.r.Body = body, io.NopCloser(bytes.NewReader(body))
 	kind := x.r.Header.Get("Content-Type")
 	if kind == "application/json" {
 		return nil

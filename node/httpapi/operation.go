@@ -154,8 +154,7 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 	}
 }
 
-// register adds an operation to huma: it completes its documentation, checks tokens, seals
-// the cursors of lists, and converts errors.
+// register adds an operation to huma: it completes its documentation and its handler, and checks tokens.
 func register[I, O any](a *api, need access, op huma.Operation, h func(context.Context, *I) (*O, error)) {
 	_, hasBody := reflect.TypeFor[I]().FieldByName("Body")
 	if op.DefaultStatus == 0 {
@@ -166,16 +165,22 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 	describe(&op, need)
 	describeTag(&op)
 	if need != anyone {
-		op.Middlewares = huma.Middlewares{a.authenticate(need)}
+		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(need))
 	}
-	huma.Register(a.huma, op, func(ctx context.Context, in *I) (*O, error) {
+	huma.Register(a.huma, op, handling(a, &op, h))
+}
+
+// handling returns a handler that also seals the cursors of lists, counts posts, and converts errors.
+func handling[I, O any](a *api, op *huma.Operation, h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
+	posts := isPosting(op)
+	return func(ctx context.Context, in *I) (*O, error) {
 		x := exchangeOf(ctx)
 		if in, ok := any(in).(listed); ok {
 			if err := in.openCursor(x); err != nil {
 				return nil, x.faultOf(err)
 			}
 		}
-		if isPosting(&op) {
+		if posts {
 			if err := a.admitPost(ctx); err != nil {
 				return nil, x.faultOf(err)
 			}
@@ -188,7 +193,7 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 			out.complete(x)
 		}
 		return out, nil
-	})
+	}
 }
 
 // usualErrors returns the error statuses that follow from an operation's properties.

@@ -72,10 +72,10 @@ func pageOfPosts(p social.Page[json.RawMessage], err error) (*rawReply, error) {
 
 func (a *api) timelineRoutes() {
 	tags := []string{"timelines"}
-	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	registerUsual(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "home-timeline", Method: http.MethodGet, Path: "/v1/timelines/home", Tags: tags,
 		Summary: "List the posts of the accounts you follow, newest first", Description: directions,
-	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
+	}), unfiltered, func(ctx context.Context, in *PostFilter) (*rawReply, error) {
 		return pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.cut()))
 	})
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
