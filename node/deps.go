@@ -62,6 +62,8 @@ type Deps struct {
 	Block func(blocked func(p2p.NodeID) bool)
 	// Room reports whether the API may accept another connection; nil means always.
 	Room func() bool
+	// Yield is that of replica.Config. It may be nil.
+	Yield func()
 	// Router selects the replicas to ask; nil means by health.
 	Router replica.Router
 	// Now is the wall clock; nil means time.Now.

@@ -64,7 +64,7 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 
 func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	metrics := newMetrics()
-	deps := Deps{Block: m.block, Room: descriptorsLeft, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
+	deps := Deps{Block: m.block, Room: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
 	_, err := cfg.FindSecret()
 	deps.Given = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {
