@@ -94,16 +94,15 @@ func Concerned(ctx context.Context, rows store.Rows, reach store.Key, visit func
 }
 
 // Authors returns the user rows of the authors of posts, by id.
-func Authors(ctx context.Context, rows store.Rows, posts []social.Post) (map[string]crdt.Row, error) {
+func Authors(ctx context.Context, rows store.Rows, posts []social.Post) (map[string]*crdt.Row, error) {
 	if len(posts) == 0 {
 		return nil, nil
 	}
-	authors := map[string]crdt.Row{}
-	var keys []store.Key
+	authors, keys := make(map[string]*crdt.Row, len(posts)), make([]store.Key, 0, len(posts))
 	for i := range posts {
 		author := posts[i].Author
 		if _, wanted := authors[author]; !wanted {
-			authors[author], keys = crdt.Row{}, append(keys, User(author))
+			authors[author], keys = nil, append(keys, User(author))
 		}
 	}
 	found, err := rows.GetMany(ctx, keys)
@@ -111,7 +110,7 @@ func Authors(ctx context.Context, rows store.Rows, posts []social.Post) (map[str
 		return nil, fmt.Errorf("read %d authors: %w", len(keys), err)
 	}
 	for i, k := range keys {
-		authors[k.Sort] = found[i]
+		authors[k.Sort] = &found[i]
 	}
 	return authors, nil
 }

@@ -108,7 +108,7 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 		return err
 	}
 	for i := range posts {
-		x.addPost(&b, &posts[i], authors[posts[i].Author])
+		x.addPost(&b, &posts[i], *authors[posts[i].Author])
 	}
 	x.documentRoom, x.postRoom = b.Put, posts
 	return x.cfg.Engine.Apply(b)

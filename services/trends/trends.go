@@ -144,7 +144,7 @@ func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]u
 	}
 	uses := map[string]use{}
 	for _, p := range posts {
-		if schema.StandingOf(authors[p.Author]) == "" {
+		if schema.StandingOf(*authors[p.Author]) == "" {
 			uses[p.ID] = use{author: p.Author, tags: p.Tags, hour: hour(p.CreatedAt)}
 		}
 	}

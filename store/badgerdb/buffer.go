@@ -92,12 +92,17 @@ func (b *buffer) insert(e entry) {
 	if at, found := b.search(r, key); found {
 		e.before, r.keys[at].entry = r.keys[at].entry, number
 	} else {
-		r.keys = slices.Insert(r.keys, at, abbreviated{r.abbreviate(key), number})
+		r.keys = slices.Insert(roomy(r.keys), at, abbreviated{r.abbreviate(key), number})
 	}
-	if len(b.entries) == cap(b.entries) {
-		b.entries = slices.Grow(b.entries, len(b.entries)) // append would copy it many more times
+	b.entries = append(roomy(b.entries), e)
+}
+
+// roomy doubles a slice that is full, which append would copy many more times.
+func roomy[T any](s []T) []T {
+	if len(s) < cap(s) {
+		return s
 	}
-	b.entries = append(b.entries, e)
+	return slices.Grow(s, len(s))
 }
 
 func (b *buffer) key(e entry) []byte   { return b.data[e.key:e.value:e.value] }

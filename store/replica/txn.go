@@ -406,6 +406,11 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 // finish adds the operations for all staged rows to the batch. Changes are numbered from
 // after+1.
 func (t *txn) finish(after uint64) {
+	for _, r := range t.dirty { // by itself, for the same reason as in load
+		if !r.row.IsZero() {
+			t.s.young.add(t.s.partitionOf(r.key.Slot), r.trace)
+		}
+	}
 	for _, r := range t.dirty {
 		if r.dirty {
 			r.dirty = false // one that was dropped and written again is listed twice
@@ -430,14 +435,12 @@ func (t *txn) finish(after uint64) {
 }
 
 func (t *txn) put(k store.Key, r *staged) {
-	p := t.s.partitionOf(k.Slot)
-	of := t.part(p)
+	of := t.part(t.s.partitionOf(k.Slot))
 	grown := &of.grown
 	r.row = r.row.Settle(&of.seenBy)
 	size := 0
 	switch key := t.keep(append(dataPrefix(t.bytes, k.Slot, k.Family), k.Sort...)); {
 	case !r.row.IsZero():
-		t.s.young.add(p, r.trace)
 		value := t.keep(r.row.Append(t.bytes))
 		size = len(key) + len(value)
 		t.batch.Put(key, value)
