@@ -55,7 +55,7 @@ require (
 	go.yaml.in/yaml/v3 v3.0.5 // the file of settings, with the lines of mistakes
 	golang.org/x/crypto v0.58.0 // argon2id
 	golang.org/x/image v0.47.0 // WebP, and smaller copies of pictures
-	golang.org/x/net v0.61.0 // what pages say of themselves, in any charset; a bound on connections to DNS; the names of hosts as people know them
+	golang.org/x/net v0.61.0 // what pages say of themselves, in any charset; a bound on connections to DNS; the names of hosts as people know them; what a header of HTTP may contain
 	golang.org/x/sync v0.24.0 // bounded groups and weighted semaphores
 	golang.org/x/sys v0.50.0 // free disk space; the namespaces of the torture
 	golang.org/x/term v0.47.0 // whether output is a terminal

@@ -14,7 +14,7 @@ import (
 )
 
 // registerUsual is register for the operations that apps call most, where huma's reflection would be
-// a tenth of the work. Read fills in the input of a request in its usual form, as huma would. It
+// a twentieth of the work. Read fills in the input of a request in its usual form, as huma would. It
 // refuses nothing: if it returns false, huma has the request.
 func registerUsual[I, O any, R interface {
 	*O
