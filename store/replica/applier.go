@@ -243,7 +243,7 @@ func (s *Store) tellCoordinated(group []work) {
 // nextWork returns more work for the transaction, or nil if the transaction is full or
 // the queue is empty.
 func (s *Store) nextWork(t *txn) work {
-	if t.size() > s.engine.MaxBatch()/4 {
+	if t.size() > s.engine.MaxBatch()*5/8 { // a large write, or a page, takes a third
 		return nil
 	}
 	select {

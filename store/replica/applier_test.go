@@ -2,8 +2,11 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,4 +77,47 @@ func TestTheApplierGivesWayOnlyWhileThatBringsWork(t *testing.T) {
 			t.Errorf("it gave way %d times for %d writes each, want %d", yields, c.brought, c.want)
 		}
 	}
+}
+
+// slowDisk takes a millisecond for a commit, and remembers the most operations of one.
+type slowDisk struct {
+	store.Engine
+	most, refused atomic.Int64
+}
+
+func (d *slowDisk) Commit(ctx context.Context, b *store.Batch) error {
+	time.Sleep(time.Millisecond)
+	d.most.Store(max(d.most.Load(), int64(len(b.Ops))))
+	err := d.Engine.Commit(ctx, b)
+	if errors.Is(err, store.ErrBatchTooLarge) {
+		d.refused.Add(1)
+	}
+	return err
+}
+
+func TestAThousandEntriesOfHomesShareACommitAndLargeWritesStillFitOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &slowDisk{Engine: memdb.New()}
+		s, stop := founder(t, disk)
+		defer stop()
+		for round, value := range []int{0, store.MaxWrite / 34, store.MaxWrite / 31} {
+			var writers sync.WaitGroup
+			for writer := range 100 {
+				var w store.Write
+				for i := range 30 {
+					k := store.Key{Sort: fmt.Sprintf("%d%026d%026d", round, writer, i)}
+					w.Mutations = append(w.Mutations, store.Mutation{Key: k, Op: store.Put, Value: make([]byte, value)})
+				}
+				writers.Go(func() {
+					if _, err := s.Write(t.Context(), w); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			writers.Wait()
+		}
+		if most, refused := disk.most.Load(), disk.refused.Load(); most < 1000 || refused > 0 {
+			t.Errorf("at most %d operations in a commit; %d were too large", most, refused)
+		}
+	})
 }
