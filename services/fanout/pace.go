@@ -10,7 +10,7 @@ const (
 	// busyFrom is the rate of changes with consequences, a second, from which a worker pauses.
 	busyFrom = 300
 	// The pause is rowPause for each row that the node writes in a second, within bounds.
-	rowPause, leastPause, mostPause = 1500 * time.Nanosecond, 10 * time.Millisecond, 150 * time.Millisecond
+	rowPause, leastPause, mostPause = 2500 * time.Nanosecond, 10 * time.Millisecond, 250 * time.Millisecond
 )
 
 // pace tells from the log how busy a node is. Only the worker's loop uses it.
