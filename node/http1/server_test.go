@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -24,7 +24,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func patient(h http.HandlerFunc) *http.Server {
-	return &http.Server{Handler: h, ReadHeaderTimeout: time.Hour, WriteTimeout: time.Hour, IdleTimeout: time.Hour, ErrorLog: log.New(io.Discard, "", 0)}
+	return &http.Server{Handler: h, ReadHeaderTimeout: time.Hour, WriteTimeout: time.Hour, IdleTimeout: time.Hour, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 }
 
 // ours leaves /full to net/http.
