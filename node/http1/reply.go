@@ -198,11 +198,17 @@ func (w *reply) send(more []byte, last bool) {
 	if w.chunked && last {
 		to = len(chunkEnds)
 	}
-	if w.err == nil && len(w.head)+size+to-from > 0 {
+	switch {
+	case w.err != nil || len(w.head)+size+to-from == 0:
+	case len(more) == 0: // the race detector knows that a write comes before its read, but not that a writev does
+		w.head = append(append(w.head, w.held...), chunkEnds[from:to]...)
+		_, w.err = w.conn.Write(w.head)
+	default:
 		w.vector = append(w.pieces[:0], w.head, w.held, more, chunkEnds[from:to])
-		if _, w.err = w.vector.WriteTo(w.conn.TCPConn); w.err != nil {
-			w.conn.cancel()
-		}
+		_, w.err = w.vector.WriteTo(w.conn.TCPConn)
+	}
+	if w.err != nil {
+		w.conn.cancel()
 	}
 	w.head, w.held = w.head[:0], w.held[:0]
 }
