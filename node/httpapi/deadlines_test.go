@@ -167,8 +167,10 @@ func TestMessagesOfAWebSocketClientAreIgnored(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.CloseNow()
-	if _, _, err := conn.Read(t.Context()); err != nil {
-		t.Fatal(err)
+	for range 2 { // the opening and a post: CloseRead ends the connection at an unread message
+		if _, _, err := conn.Read(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, kind := range []websocket.MessageType{websocket.MessageText, websocket.MessageBinary} {
 		if err := conn.Write(t.Context(), kind, []byte("heartbeat")); err != nil {
