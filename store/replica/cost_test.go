@@ -200,15 +200,33 @@ func TestABusyCoordinatorSparesTheCopyThatNobodyWaitsFor(t *testing.T) {
 		c.sending.Store(nil)
 		mu.Lock()
 		defer mu.Unlock()
-		if n := len(moments[id(1)]) + len(moments[id(2)]); n > writes*5/4 || took > writes*3*delay {
+		if n := len(moments[id(1)]) + len(moments[id(2)]); n > writes*11/10 || took > writes*3*delay {
 			t.Errorf("%d writes left at %d moments, and took %s", writes, n, took)
 		}
-		time.Sleep(10 * time.Millisecond)
+		time.Sleep(25 * time.Millisecond)
 		if a, b, last := c.on(id(1)).Last(), c.on(id(2)).Last(), c.on(id(0)).Last(); a != last || b != last {
 			t.Errorf("the others have %d and %d of %d changes", a, b, last)
 		}
 		if took := c.burst(store.WithRequest(c.t.Context(), &store.Request{Durability: store.All}), writes); took > writes*3*delay {
 			t.Errorf("writes that wait for all copies took %s", took)
+		}
+	})
+}
+
+func TestASessionDoesNotWaitForACopyThatIsHeldBack(t *testing.T) {
+	t.Parallel()
+	const writes, delay = 100, 100 * time.Microsecond
+	simulate(t, 3, simnet.Options{MinDelay: delay, MaxDelay: delay}, func(c *cluster) {
+		session := store.WithRequest(c.t.Context(), &store.Request{})
+		c.burst(session, writes)
+		if c.on(id(1)).Last() == c.on(id(2)).Last() {
+			t.Fatal("nothing is held back")
+		}
+		for _, node := range []p2p.NodeID{id(1), id(2)} {
+			began := time.Now()
+			if _, err := c.on(node).Get(session, key(1, fmt.Sprint(writes-1))); err != nil || time.Since(began) > 3*delay {
+				t.Errorf("%s answers after %s, with %v", node, time.Since(began), err)
+			}
 		}
 	})
 }
@@ -220,7 +238,7 @@ func TestABusyCoordinatorTurnsToTheOtherOwnerWhenOneFallsSilent(t *testing.T) {
 		simulate(t, 3, simnet.Options{MinDelay: delay, MaxDelay: delay}, func(c *cluster) {
 			usual := c.burst(c.t.Context(), writes)
 			c.net.Sever(id(0), silent)
-			if took := c.burst(c.t.Context(), writes); took > usual+6*time.Millisecond {
+			if took := c.burst(c.t.Context(), writes); took > usual+21*time.Millisecond {
 				t.Errorf("without %s writes take %s instead of %s", silent, took, usual)
 			}
 		})

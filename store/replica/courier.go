@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/p2p"
+	"grapevine/store"
 )
 
 const (
@@ -18,9 +19,10 @@ const (
 	courierRest = time.Minute
 	// detourTime is how long batches for a peer go by gossip after a failure, at least.
 	detourTime = 10 * time.Second
-	// linger is how often a busy node sends batches for which no write waits. It is busy once it has
-	// been faster than that for a burst of them.
-	linger, lingerBurst = 5 * time.Millisecond, 16
+	// A courier is busy once it has had more than busyRate letters a second, by busyBurst of them.
+	busyRate, busyBurst = 200, 16
+	// linger is how long it then holds back batches for which nobody waits.
+	linger = 20 * time.Millisecond
 )
 
 // couriers send batches and acknowledgements, each to one peer, so that neither the applier nor
@@ -34,12 +36,14 @@ type couriers struct {
 type courier struct {
 	queue  chan letter
 	urgent chan struct{} // signals a letter that must not linger
+	pace   *rate.Limiter
 }
 
 type letter struct {
 	message []byte
 	of      *ownerSet // of a batch; nil for acknowledgements
 	spare   bool      // no write waits for this copy, unless another fails
+	busy    bool      // its courier was when it got it
 }
 
 // send queues a letter, unless too many wait. Close must be waiting for the caller.
@@ -48,34 +52,57 @@ func (s *Store) send(to p2p.NodeID, l letter) {
 	defer s.couriers.mu.Unlock()
 	c := s.couriers.queues[to]
 	if c == nil {
-		c = &courier{make(chan letter, courierQueue), make(chan struct{}, 1)}
+		c = &courier{make(chan letter, courierQueue), make(chan struct{}, 1), rate.NewLimiter(busyRate, busyBurst)}
 		s.couriers.queues[to] = c
 		s.done.Go(func() { s.runCourier(to, c) })
 	}
+	l.busy = !c.pace.Allow()
 	select {
 	case c.queue <- l:
 	default:
 	}
 	if !l.spare || len(c.queue) > courierQueue/2 {
-		select {
-		case c.urgent <- struct{}{}:
-		default:
-		}
+		c.urge()
 	}
+}
+
+func (c *courier) urge() {
+	select {
+	case c.urgent <- struct{}{}:
+	default:
+	}
+}
+
+// beckon asks the other owners of a partition for the batches that they hold back, with an
+// acknowledgement of none. It gives way to the letters of writes.
+func (s *Store) beckon(p store.Partition) {
+	s.spawn(func() {
+		for _, peer := range s.placement.Load().sets[p].owners {
+			if c := s.couriers.of(peer); s.alive(peer) && (c == nil || len(c.queue) < courierQueue/4) {
+				s.send(peer, letter{message: []byte{ackMark, ackCopy}})
+			}
+		}
+	})
+}
+
+// of returns the courier to a peer, or nil.
+func (c *couriers) of(peer p2p.NodeID) *courier {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.queues[peer]
 }
 
 // runCourier sends letters in order. Spare ones that come in quick succession leave together, or
 // with the next urgent one, so that the peer takes one packet and one sync for them.
 func (s *Store) runCourier(to p2p.NodeID, c *courier) {
-	rest, pace := time.NewTicker(courierRest), rate.NewLimiter(rate.Every(linger), lingerBurst)
+	rest := time.NewTicker(courierRest)
 	defer rest.Stop()
 	for busy := true; ; {
 		select {
 		case l := <-c.queue:
 			busy = true
-			if !pace.Allow() && l.spare {
+			if l.spare && l.busy {
 				c.linger(s.ctx)
-				pace.Allow()
 			}
 			select {
 			case <-c.urgent:
@@ -154,7 +181,7 @@ func (s *Store) spread(d *delivery, direct bool) {
 	}
 	quickest := d.topic.quickest.Load()
 	for _, peer := range d.topic.peers {
-		s.send(peer, letter{d.message, d.topic, !d.forAll && quickest != nil && peer != *quickest})
+		s.send(peer, letter{message: d.message, of: d.topic, spare: !d.forAll && quickest != nil && peer != *quickest})
 	}
 }
 

@@ -160,13 +160,16 @@ func (s *Store) flushAcks() {
 }
 
 // handleAck processes a message with the kind of the acknowledgements and the numbers of
-// the batches.
+// the batches. One without numbers is from beckon.
 func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	if len(message)%8 != 1 || message[0] > ackLagging {
 		return nil, s.malformed(from, errMalformed)
 	}
 	now, lags := time.Now(), message[0] == ackLagging
 	s.couriers.heard(from, now)
+	if c := s.couriers.of(from); c != nil && len(message) == 1 {
+		c.urge()
+	}
 	for message = message[1:]; len(message) > 0; message = message[8:] {
 		s.outbox.acked(binary.BigEndian.Uint64(message), from, lags, now, s.alive)
 	}

@@ -15,7 +15,7 @@ const (
 	window        = 4 << 20   // publishing waits while more bytes are unacknowledged
 	windowWait    = 250 * time.Millisecond
 	deliveryLife  = 10 * time.Second // after this only anti-entropy delivers a batch
-	minAckTimeout = 30 * time.Millisecond
+	minAckTimeout = linger + 25*time.Millisecond
 	maxAckTimeout = time.Second
 	pushers       = 8 // concurrent direct pushes to one peer
 )

@@ -123,11 +123,14 @@ func (is *inquiries) take(peer p2p.NodeID) (qs []inquiry) {
 	return waiting[:n]
 }
 
+// inquiryWait is how long an inquiry waits for the exchange before its own, at most.
+const inquiryWait = 5 * time.Millisecond
+
 // runInquiries asks a peer until no inquiry waits. Those that come during an exchange share the
 // next. If the peer is far away, or the exchange is lost, another goroutine relieves this one.
 func (s *Store) runInquiries(peer p2p.NodeID) {
 	for qs := s.inquiries.take(peer); len(qs) > 0; qs = s.inquiries.take(peer) {
-		patience := linger
+		patience := inquiryWait
 		if len(qs) == vectorChunk {
 			patience = 0 // more may wait already
 		}
