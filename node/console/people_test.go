@@ -51,6 +51,7 @@ func TestPeople(t *testing.T) {
 		"a post is scheduled, and published sooner":                     scheduling,
 		"addresses in texts are links":                                  links,
 		"edits, counts and deletions come live":                         live,
+		"an answer that comes late does not undo a live edit":           overtaken,
 		"people write to one another":                                   messages,
 		"a log-in elsewhere is ended":                                   devices,
 		"a picture is pasted, described, and seen on another node":      pasting,
@@ -328,6 +329,29 @@ func live(t *testing.T, s *stage) {
 	p.until(`document.querySelector('.post .like').textContent.includes('1')`)
 	a.call("DELETE", "/v1/posts/"+id, nil)
 	p.until(`!document.querySelector('.post')`)
+}
+
+func overtaken(t *testing.T, s *stage) {
+	a := s.join(t, "overtaken")
+	id := a.post("as it was")
+	p := s.page(a, "#/home")
+	p.shows(".post .text", "as it was")
+	p.shows("#live", "live")
+	p.run(`{
+		const really = fetch;
+		window.held = [];
+		window.fetch = async (path, how) => {
+			const answer = await really(path, how);
+			if (path.startsWith('/v1/timelines/home')) await new Promise((release) => held.push(release));
+			return answer;
+		};
+	}`)
+	p.refreshed(`held.length === 1`)
+	a.call("PATCH", "/v1/posts/"+id, map[string]string{"text": "as it is"})
+	p.shows(".post .text", "as it is")
+	p.run(`held[0]()`)
+	p.refreshed(`held.length === 2`) // so the first is over
+	p.shows(".post .text", "as it is")
 }
 
 func early(t *testing.T, s *stage) {

@@ -99,9 +99,9 @@ function take(event, data) {
   } else if (event === 'post' && shown.channels?.includes(data.channel)) {
     shown.onPost?.(data);
   } else if (event === 'post.updated') {
-    change(data.id, (p) => ({ ...data, viewer: p.viewer, counts: data.counts ?? p.counts }));
+    hear(data.id, (p) => ({ ...data, viewer: p.viewer, counts: data.counts ?? p.counts }));
   } else if (event === 'post.counts') {
-    change(data.id, (p) => ({ ...p, counts: data.counts }));
+    hear(data.id, (p) => ({ ...p, counts: data.counts }));
   } else if (event === 'post.deleted') {
     change(data.id);
     refresh(); // an open thread says so
@@ -129,8 +129,16 @@ async function refresh() {
     isAsked = false;
     refreshUnread();
     await shown.refresh?.().catch(() => {}); // the next attempt may succeed, and the page says whether its node answers
+    meanwhile.splice(0).forEach(([id, how]) => change(id, how));
   }
   isFresh = true;
+}
+
+// hear applies a live change, and again after a refresh whose answer may be older.
+const meanwhile = [], maxMeanwhile = 1000;
+function hear(id, how) {
+  change(id, how);
+  if (!isFresh && meanwhile.push([id, how]) > maxMeanwhile) meanwhile.shift();
 }
 
 const failed = (heading, ...why) => el('div', {}, el('h1', {}, heading), empty(why));
