@@ -9,10 +9,10 @@ import (
 )
 
 // By how many nanoseconds Linux may delay a thread's timers: by default, and in a node.
-const usualSlack, nodeSlack = 50_000, 500_000
+const usualSlack, nodeSlack = 50_000, 3_000_000
 
 // slackenTimers sets nodeSlack, unless the operator has set another. Go's scheduler sleeps for a few
-// microseconds again and again, and on a node with few requests it is a fifth of all work to wake
+// microseconds again and again, and on a node with few requests it is a third of all work to wake
 // it on time. A thread can set only its own slack, and those that it starts inherit it. The
 // scheduler's are already there, so the process begins its program again.
 func slackenTimers() {
