@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"grapevine/crdt/causal"
 	"grapevine/node/config"
 	"grapevine/p2p"
@@ -64,6 +66,9 @@ type Deps struct {
 	Room func() bool
 	// Yield is that of replica.Config. It may be nil.
 	Yield func()
+	// Process has the metrics of the process, for /metrics. Usage has at least its processor time and
+	// memory, and is quick, since the node reads it all the time. Both may be nil.
+	Process, Usage prometheus.Gatherers
 	// Router selects the replicas to ask; nil means by health.
 	Router replica.Router
 	// Now is the wall clock; nil means time.Now.

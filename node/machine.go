@@ -63,8 +63,9 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 }
 
 func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger) error {
-	metrics := newMetrics()
+	metrics := prometheus.NewRegistry()
 	deps := Deps{Block: m.block, Room: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
+	deps.Process, deps.Usage = processMetrics()
 	_, err := cfg.FindSecret()
 	deps.Given = err == nil
 	if deps.Secret, err = cfg.LoadSecret(); err != nil {

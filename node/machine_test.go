@@ -96,6 +96,25 @@ func TestThreeMachinesFormAClusterAndServeOneAnothersWrites(t *testing.T) {
 	}
 }
 
+func TestAMachineServesTheMetricsOfItsProcessWithItsOwn(t *testing.T) {
+	t.Parallel()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+machines(t, 1)[0].HTTP+"/metrics", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reply, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reply.Body.Close()
+	served, err := io.ReadAll(reply.Body)
+	for _, name := range []string{"process_cpu_seconds_total", "process_open_fds", "go_goroutines", "grapevine_ready"} {
+		if n := strings.Count(string(served), "\n"+name+" "); n != 1 {
+			t.Errorf("%s is served %d times, %v", name, n, err)
+		}
+	}
+}
+
 // TestANodeWhosePortTheSystemChoseReturnsWhereTheOthersLookForIt tries several times,
 // because another test may take the port while the node is down.
 func TestANodeWhosePortTheSystemChoseReturnsWhereTheOthersLookForIt(t *testing.T) {

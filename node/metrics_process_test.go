@@ -3,6 +3,7 @@ package node
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -61,6 +62,15 @@ func TestBytesOfStorageAreThoseThatTheKernelCounted(t *testing.T) {
 		if got := told[name]; got != want {
 			t.Errorf("%s is %v, want %v", name, got, want)
 		}
+	}
+}
+
+func TestANodeReadsFewMetricsOfItsProcess(t *testing.T) {
+	t.Parallel()
+	_, usage := processMetrics()
+	few, err := usage.Gather()
+	if err != nil || runtime.GOOS == "linux" && (len(few) != 2 || few[1].GetMetric()[0].GetGauge().GetValue() < 1<<20) {
+		t.Fatalf("it reads %v, %v", few, err)
 	}
 }
 

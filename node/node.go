@@ -201,7 +201,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(), OperatorToken: n.deps.Secret.OperatorToken(),
 		ChangeKeys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)),
 		SealKey:    n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
-		Log: n.log, Metrics: metrics, MaxInFlight: n.cfg.MaxInFlight, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
+		Log: n.log, Metrics: metrics, Process: n.deps.Process,
+		MaxInFlight: n.cfg.MaxInFlight, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
 		TrustedProxies: n.cfg.Proxies(), Tracer: n.tracer, Compressor: compressor,
 	}
 	if err := n.followLogIns(); err != nil {
@@ -251,7 +252,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service)
 		History:   n.deps.History,
 		Problems:  n.problems(n.startBackups(metrics)),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
-		Now:       n.deps.Now, Log: n.log, Metrics: metrics,
+		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 	})
 }
 

@@ -80,6 +80,8 @@ type Config struct {
 	// Metrics is served at /metrics, and the API registers its own metrics there. Nil
 	// means a new registry.
 	Metrics *prometheus.Registry
+	// Process is served with Metrics. It may be nil.
+	Process prometheus.Gatherers
 	// MaxInFlight bounds the requests served at once and, separately, the requests whose
 	// bodies are still being read; 0 means DefaultMaxInFlight. The limit falls while
 	// requests take longer than a second. Probes, metrics and the operator's requests are

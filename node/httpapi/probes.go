@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"grapevine/node/client"
@@ -36,7 +37,7 @@ func (a *api) probeRoutes() {
 		Errors:      []int{http.StatusUnprocessableEntity},
 	}, a.ready)
 	a.plain("/metrics", "Metrics of the node in the Prometheus format", "text/plain",
-		promhttp.HandlerFor(a.Metrics, promhttp.HandlerOpts{ErrorLog: logger{a.Log}}))
+		promhttp.HandlerFor(prometheus.Gatherers{a.Metrics, a.Process}, promhttp.HandlerOpts{ErrorLog: logger{a.Log}}))
 	a.plain("/openapi.json", "This document", "application/json", http.HandlerFunc(a.serveOpenAPI))
 }
 

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"time"
@@ -48,11 +49,12 @@ func (s *Service) Load(context.Context) (client.Load, error) {
 // measured reads the metrics of the node.
 func (s *Service) measured() (figures, error) {
 	gathered, err := s.cfg.Metrics.Gather()
-	if err != nil {
+	usage, unread := s.cfg.Usage.Gather()
+	if err := errors.Join(err, unread); err != nil {
 		return nil, fmt.Errorf("gathering the figures of the node: %w", err)
 	}
 	f := figures{}
-	for _, family := range gathered {
+	for _, family := range append(gathered, usage...) {
 		f[family.GetName()] = family.GetMetric()
 	}
 	return f, nil

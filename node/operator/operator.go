@@ -64,6 +64,7 @@ type Config struct {
 	Now     func() time.Time
 	Log     *slog.Logger
 	Metrics *prometheus.Registry // also read, for the load
+	Usage   prometheus.Gatherers // of the process, for the same; may be nil
 }
 
 // replicas is the part of the replicated store that operators see and control.
