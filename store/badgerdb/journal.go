@@ -34,6 +34,8 @@ const (
 	journalStart = recordHeader + 12
 	// journalStep is by how much a file grows in its first turn.
 	journalStep = 256 << 10
+	// journalBlock is the unit of direct writes.
+	journalBlock = 4 << 10
 )
 
 func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", version%2) }
@@ -41,10 +43,11 @@ func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", versio
 // journal writes to a buffer and its file.
 type journal struct {
 	*buffer
-	begun time.Time
-	file  *os.File
-	used  int // bytes of the buffer's data
-	room  int // length of the file
+	begun  time.Time
+	file   *os.File
+	direct bool // writes bypass the system's cache
+	used   int  // bytes of the buffer's data
+	room   int  // length of the file
 }
 
 // openJournal begins the journal of an empty buffer. Badger must have the version that had the file before.
@@ -60,10 +63,10 @@ func openJournal(dir string, b *buffer, previous int) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	j := &journal{buffer: b, begun: time.Now(), file: f, room: int(info.Size())}
+	j := &journal{buffer: b, begun: time.Now(), file: f, direct: setDirect(f, true), room: int(info.Size())}
 	rand.Read(j.data[saltAt:recordHeader])
 	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], b.version), uint32(previous)))
-	if _, err := f.WriteAt(j.data[:j.used], 0); err != nil {
+	if err := j.sync(0, j.used); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	return j, nil
@@ -101,8 +104,19 @@ func (j *journal) write(group []*store.Batch) (layer, error) {
 	}
 	// After the sync the record would have left the processor's cache. No view sees it yet.
 	written := j.add(at+recordHeader, j.used)
-	_, err := j.file.WriteAt(j.data[at:end], int64(at))
-	return written, err
+	return written, j.sync(at, end)
+}
+
+// sync writes the blocks in which a part of the data lies, as the system's cache would. If the file
+// system or the disk does not take them directly, they go through that cache from then on.
+func (j *journal) sync(from, to int) error {
+	from, to = from/journalBlock*journalBlock, min((to+journalBlock-1)/journalBlock*journalBlock, len(j.data))
+	_, err := j.file.WriteAt(j.data[from:to], int64(from))
+	if j.direct && errors.Is(err, unix.EINVAL) && setDirect(j.file, false) {
+		j.direct = false
+		return j.sync(from, to)
+	}
+	return err
 }
 
 // seal fills in the header of the next record.

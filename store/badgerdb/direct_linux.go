@@ -1,0 +1,18 @@
+package badgerdb
+
+import (
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// setDirect says whether writes to a file bypass the system's cache, and reports whether that had an
+// effect. They stay synced.
+func setDirect(f *os.File, direct bool) bool {
+	flags := 0
+	if direct {
+		flags = unix.O_DIRECT
+	}
+	_, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, flags)
+	return err == nil
+}
