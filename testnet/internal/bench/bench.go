@@ -131,6 +131,7 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	if err := b.prepare(ctx); err != nil {
 		return b.report, fmt.Errorf("bench: prepare: %w", err)
 	}
+	before := machineTimes()
 	for _, part := range parts() {
 		if len(b.Only) > 0 && !slices.Contains(b.Only, part.name) {
 			continue
@@ -139,6 +140,7 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 			return b.report, fmt.Errorf("bench: %s: %w", part.name, err)
 		}
 	}
+	b.report.add(stolen(before, machineTimes()))
 	return b.report, nil
 }
 

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"grapevine/node/client"
 	"grapevine/node/loadgen"
 )
@@ -98,6 +100,14 @@ func TestFewerThanTwoCopiesAreSeen(t *testing.T) {
 		if got := b.fewest.Load(); got != want {
 			t.Errorf("fewest copies %d, want %d", got, want)
 		}
+	}
+}
+
+func TestStolenTimeIsAShareOfWhatWasWanted(t *testing.T) {
+	t.Parallel()
+	before, after := procfs.CPUStat{User: 10, Steal: 10}, procfs.CPUStat{User: 60, System: 30, Idle: 900, Steal: 30}
+	if some, none := stolen(before, after).Value, stolen(before, before).Value; some != 20 || none != 0 {
+		t.Errorf("%v and %v percent, want 20 and 0", some, none)
 	}
 }
 

@@ -67,3 +67,22 @@ func usageOf(pid int) (usage, error) {
 	status, err := p.NewStatus()
 	return usage{stat.CPUTime(), status.VmRSS, status.RssFile}, err
 }
+
+// machineTimes returns how the processors have spent their time, or zeros if that is unknown.
+func machineTimes() procfs.CPUStat {
+	fs, err := procfs.NewDefaultFS()
+	if err != nil {
+		return procfs.CPUStat{}
+	}
+	stat, _ := fs.Stat() // zero if it fails
+	return stat.CPUTotal
+}
+
+// stolen tells a disturbed run from a regression: on a crowded host the same work takes more CPU time.
+func stolen(before, after procfs.CPUStat) Line {
+	wanted := func(t procfs.CPUStat) float64 { return t.User + t.Nice + t.System + t.IRQ + t.SoftIRQ + t.Steal }
+	return Line{
+		What: "CPU time that the machine's host withheld", Unit: "%", Note: "of what was wanted; CPU times grow with it",
+		Value: 100 * (after.Steal - before.Steal) / max(wanted(after)-wanted(before), 1),
+	}
+}
