@@ -47,7 +47,7 @@ func (b *bench) posting(s *series) *posting {
 			return o, err
 		}
 		posts, took := float64(max(o.Latency.Count, 1)), time.Since(begun)
-		after, err := b.calm(ctx, min(d, tidyTime))
+		after, err := b.quiet(ctx, min(d, tidyTime))
 		p.cpu, p.sustained = append(p.cpu, 1000*(after-before)/posts), append(p.sustained, posts/took.Seconds())
 		return o, err
 	}
@@ -174,6 +174,11 @@ func (b *bench) calm(ctx context.Context, lasting time.Duration) (cpu float64, e
 	if err := b.settled(ctx); err != nil {
 		return 0, err
 	}
+	return b.quiet(ctx, lasting)
+}
+
+// quiet is calm for nodes that have settled. Asking them again would cost as much as dozens of posts.
+func (b *bench) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
 	begun := time.Now()
 	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, calmStep) {
 		var now float64
@@ -203,6 +208,7 @@ func pending(ctx context.Context, url string) (sum float64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	request.Header.Set("Accept-Encoding", "identity") // what it costs the node is counted with the posts
 	reply, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return 0, err
