@@ -37,7 +37,7 @@ func (a *api) probeRoutes() {
 		Errors:      []int{http.StatusUnprocessableEntity},
 	}, a.ready)
 	a.plain("/metrics", "Metrics of the node in the Prometheus format", "text/plain",
-		promhttp.HandlerFor(prometheus.Gatherers{a.Metrics, a.Process}, promhttp.HandlerOpts{ErrorLog: logger{a.Log}}))
+		promhttp.HandlerFor(append(prometheus.Gatherers{a.Metrics}, a.Process...), promhttp.HandlerOpts{ErrorLog: logger{a.Log}}))
 	a.plain("/openapi.json", "This document", "application/json", http.HandlerFunc(a.serveOpenAPI))
 }
 
