@@ -12,7 +12,7 @@ import (
 const usualSlack, nodeSlack = 50_000, 3_000_000
 
 // slackenTimers sets nodeSlack, unless the operator has set another. Go's scheduler sleeps for a few
-// microseconds again and again, and on a node with few requests it is a third of all work to wake
+// microseconds again and again, and on a node with few requests it is a quarter of all work to wake
 // it on time. A thread can set only its own slack, and those that it starts inherit it. The
 // scheduler's are already there, so the process begins its program again.
 func slackenTimers() {

@@ -43,7 +43,7 @@ type letter struct {
 	message []byte
 	of      *ownerSet // of a batch; nil for acknowledgements
 	spare   bool      // no write waits for this copy, unless another fails
-	busy    bool      // its courier was when it got it
+	busy    bool      // it came to a busy courier
 }
 
 // send queues a letter, unless too many wait. Close must be waiting for the caller.
