@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"math"
 	"slices"
 	"sync"
 
@@ -26,27 +27,22 @@ type buffer struct {
 
 	mu      sync.RWMutex
 	entries []entry // in the order of writing
-	runs    map[uint32]*run
-	heads   []uint32 // of the runs, ascending
+	runs    map[int64]*run
+	heads   heads // of the runs
 }
 
-// entry is an operation.
+// entry is an operation. With a fifth field, the compiler would not keep it in registers.
 type entry struct {
-	key, value, end uint32 // offsets in data
+	key, value, end uint32 // offsets in data; the value of a delete has the length -1
 	before          int32  // the entry that it replaces, or none
-	deletes         bool
 }
+
+func (e entry) deletes() bool { return e.end < e.value }
 
 const none = -1
 
 func newBuffer(version uint64, data []byte) *buffer {
-	return &buffer{version: version, data: data, runs: map[uint32]*run{}}
-}
-
-func headOf(key []byte) uint32 {
-	var head [4]byte
-	copy(head[:], key)
-	return binary.BigEndian.Uint32(head[:])
+	return &buffer{version: version, data: data, runs: map[int64]*run{}}
 }
 
 // appendOp encodes an operation: the length of its key; 0 for a delete, or one more than the
@@ -67,11 +63,11 @@ func (b *buffer) add(from, to int) layer {
 	for from < to {
 		key, n := binary.Uvarint(b.data[from:])
 		value, m := binary.Uvarint(b.data[from+n:])
-		e := entry{key: uint32(from + n + m), before: none, deletes: value == 0}
+		e := entry{key: uint32(from + n + m), before: none}
 		e.value = e.key + uint32(key)
-		e.end = e.value + uint32(max(value, 1)-1)
+		e.end = e.value + uint32(value) - 1
 		b.insert(e)
-		from = int(e.end)
+		from = int(max(e.value, e.end))
 	}
 	return b.all()
 }
@@ -85,14 +81,15 @@ func (b *buffer) insert(e entry) {
 	r := b.runs[head]
 	if r == nil {
 		r = &run{prefix: key}
-		at, _ := slices.BinarySearch(b.heads, head)
-		b.runs[head], b.heads = r, slices.Insert(b.heads, at, head)
+		b.runs[head], b.heads = r, b.heads.with(head)
 	}
-	b.admit(r, key)
-	if at, found := b.search(r, key); found {
+	r.admit(key)
+	if short := r.abbreviate(key); short > r.last {
+		r.keys, r.last = append(roomy(r.keys), abbreviated{short, number}), short
+	} else if at, found := b.search(r, key); found {
 		e.before, r.keys[at].entry = r.keys[at].entry, number
 	} else {
-		r.keys = slices.Insert(roomy(r.keys), at, abbreviated{r.abbreviate(key), number})
+		r.keys = slices.Insert(roomy(r.keys), at, abbreviated{short, number})
 	}
 	b.entries = append(roomy(b.entries), e)
 }
@@ -106,7 +103,7 @@ func roomy[T any](s []T) []T {
 }
 
 func (b *buffer) key(e entry) []byte   { return b.data[e.key:e.value:e.value] }
-func (b *buffer) value(e entry) []byte { return b.data[e.value:e.end:e.end] }
+func (b *buffer) value(e entry) []byte { return slices.Clip(b.data[e.value:max(e.value, e.end)]) }
 
 // run has the newest entry of each of its keys, in their order. Keys lie all over the buffer, and
 // reading one costs more than many comparisons. So a search compares abbreviations, and keys only
@@ -114,6 +111,9 @@ func (b *buffer) value(e entry) []byte { return b.data[e.value:e.end:e.end] }
 type run struct {
 	prefix []byte // with which all its keys begin
 	keys   []abbreviated
+	// With these copies, appending a key reads nothing but the run itself.
+	last uint64   // the abbreviation of its last key
+	room [40]byte // for the prefix, if that fits
 }
 
 type abbreviated struct {
@@ -123,19 +123,28 @@ type abbreviated struct {
 
 // abbreviate returns the eight bytes of a key that follow the prefix.
 func (r *run) abbreviate(key []byte) uint64 {
+	if key = key[len(r.prefix):]; len(key) >= 8 {
+		return binary.BigEndian.Uint64(key)
+	}
 	var short [8]byte
-	copy(short[:], key[len(r.prefix):])
+	copy(short[:], key)
 	return binary.BigEndian.Uint64(short[:])
 }
 
 // admit shortens the prefix of a run until a key begins with it.
-func (b *buffer) admit(r *run, key []byte) {
+func (r *run) admit(key []byte) {
 	if bytes.HasPrefix(key, r.prefix) {
 		return
 	}
-	r.prefix = r.prefix[:sharedBytes(key, r.prefix)]
+	shared := sharedBytes(key, r.prefix)
+	var front [8]byte // of every abbreviation: what the prefix loses
+	lost := copy(front[:], r.prefix[shared:])
 	for i, k := range r.keys {
-		r.keys[i].short = r.abbreviate(b.key(b.entries[k.entry]))
+		r.last = binary.BigEndian.Uint64(front[:]) | k.short>>(8*lost)
+		r.keys[i].short = r.last
+	}
+	if r.prefix = r.prefix[:shared]; shared <= len(r.room) {
+		r.prefix = append(r.room[:0], r.prefix...)
 	}
 }
 
@@ -245,13 +254,13 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	c.at, c.end = 0, 0
-	h, within := slices.BinarySearch(c.heads, headOf(from))
+	first := headOf(from)
 	if c.step < 0 && from == nil {
-		h, within = len(c.heads), false
+		first = math.MaxInt64
 	}
-	for h = c.start(h, within, true); h >= 0 && h < len(c.heads); h, within = h+c.step, false {
-		r, i := c.runs[c.heads[h]], 0
-		if within {
+	for head, r := c.runFrom(first); r != nil; head, r = c.runFrom(head + int64(c.step)) {
+		i := 0
+		if head == first {
 			at, found := c.search(r, from)
 			i = c.start(at, found, inclusive)
 		} else if c.step < 0 {
@@ -267,6 +276,17 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 			}
 		}
 	}
+}
+
+// runFrom returns the first run from a head on, in the cursor's direction. It may leave out those
+// that have no key with the prefix, and returns nil at the end.
+func (c *cursor) runFrom(from int64) (head int64, r *run) {
+	if head = headOf(c.prefix); len(c.prefix) < headBytes {
+		head = c.heads.nearest(from, c.step)
+	} else if cmp.Compare(from, head) == c.step {
+		head = none
+	}
+	return head, c.runs[head]
 }
 
 // start turns the result of a search into the first index in the cursor's direction.
@@ -296,5 +316,5 @@ func (c *cursor) before(key []byte, fn func(key, value []byte) bool) (replaced, 
 func (c *cursor) pass(fn func(key, value []byte) bool) (more bool) {
 	e := c.now()
 	c.next()
-	return e.deletes || fn(c.key(e), c.value(e))
+	return e.deletes() || fn(c.key(e), c.value(e))
 }

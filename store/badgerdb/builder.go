@@ -78,7 +78,7 @@ func (l layer) fill(b *builder) {
 			runtime.KeepAlive(c.touch())
 		}
 		var flags [flagBytes]byte
-		if c.now().deletes {
+		if c.now().deletes() {
 			flags[0] = deletion
 		}
 		key = append(append(key[:1], l.key(c.now())...), version...)

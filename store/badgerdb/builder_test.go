@@ -43,7 +43,7 @@ func badgersTable(opts table.Options, l layer) []byte {
 	c := cursor{layer: l, step: 1}
 	for c.seek(nil); c.valid(); c.next() {
 		value := y.ValueStruct{Value: l.value(c.now())}
-		if c.now().deletes {
+		if c.now().deletes() {
 			value.Meta = 1
 		}
 		b.Add(y.KeyWithTs(stored(l.key(c.now())), l.version), value, 0)

@@ -29,7 +29,7 @@ func (s *snapshot) close() {
 
 func (s *snapshot) Get(key []byte) (value []byte, ok bool, err error) {
 	for _, l := range s.layers {
-		if e, found := l.get(key); found && e.deletes {
+		if e, found := l.get(key); found && e.deletes() {
 			return nil, false, nil
 		} else if found {
 			return bytes.Clone(l.value(e)), true, nil
