@@ -236,8 +236,9 @@ func (m *merger) writeKey(key []byte, lists []list) {
 			}
 			m.block = append(appendUvarint(m.block, number-last), l.occurrences...)
 			// If no document up to the end of the block is removed, the distances in it stay.
-			if last = number; numbers[l.last] == number+l.last-l.document && len(m.block)+len(l.block) < 2*blockBytes {
-				m.block, last, l.document = append(m.block, l.block...), numbers[l.last], l.last
+			if last = number; numbers[l.last] == number+l.last-l.document {
+				m.block = append(m.block, l.skip(blockBytes-len(m.block))...)
+				last = numbers[l.document]
 			}
 		}
 	}

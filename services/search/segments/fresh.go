@@ -18,7 +18,8 @@ type fresh struct {
 	terms     []*growing // by hash, each in the next free place; at most half are taken
 	sorted    []*growing // replaced, and never changed
 	unsorted  []*growing
-	bytes     int // about what it would take in a file
+	lastID    string // the greatest
+	bytes     int    // about what it would take in a file
 }
 
 type document struct {
@@ -31,6 +32,7 @@ type growing struct {
 	key, block []byte
 	hash       uint64
 	n, last    uint32
+	tail       uint32 // where in block the occurrences of the last posting begin
 }
 
 func (g *growing) list() list { return list{n: g.n, block: g.block, last: g.last} }
@@ -41,7 +43,7 @@ func newFresh() *fresh { return &fresh{terms: make([]*growing, 64)} }
 func (f *fresh) add(d text.Document) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.documents = append(f.documents, document{d.ID, uint32(d.Length)})
+	f.documents, f.lastID = append(f.documents, document{d.ID, uint32(d.Length)}), max(f.lastID, d.ID)
 	f.post(text.Field{Name: idField, Terms: []text.Term{{Text: d.ID, Hash: text.Hash(d.ID)}}})
 	for _, field := range d.Fields {
 		f.post(field)
@@ -57,18 +59,24 @@ func (f *fresh) post(field text.Field) {
 		if g == nil {
 			g = f.begin(named+t.Hash, field.Name, t.Text)
 		}
-		block := appendOccurrences(appendUvarint(g.block, number-g.last), field.Positions, t.At)
+		block := g.block
+		if g.last != number {
+			block = append(appendUvarint(block, number-g.last), 0)
+			g.n, g.last, g.tail = g.n+1, number, uint32(len(block)-1)
+		}
+		block = addOccurrence(block, int(g.tail), field.Positions, t.At)
 		f.bytes += len(block) - len(g.block)
-		g.block, g.n, g.last = block, g.n+1, number
+		g.block = block
 	}
 }
 
-// hashOfField returns what is added to the hash of a term for that of its key.
+// hashOfField returns what is added to the hash of a term for that of its key. No two fields have
+// the same, so keys with equal hashes and terms are equal.
 func hashOfField(name string) (hash uint64) {
 	for i := range len(name) {
-		hash = 251*hash + uint64(name[i])
+		hash = hash<<8 | uint64(name[i])
 	}
-	return 251 * hash
+	return 0x9e3779b97f4a7c15 * hash
 }
 
 // place returns where a key is in terms, or would be.
@@ -82,7 +90,7 @@ func (f *fresh) place(hash uint64, field, term string) **growing {
 }
 
 func (g *growing) is(field, term string) bool {
-	return len(g.key) == len(field)+1+len(term) && string(g.key[:len(field)]) == field && string(g.key[len(field)+1:]) == term
+	return len(g.key) == len(field)+1+len(term) && string(g.key[len(field)+1:]) == term
 }
 
 // begin adds a key without postings.
@@ -111,6 +119,9 @@ func (f *fresh) size() int {
 func (f *fresh) find(key []byte) list {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
+	if key[0] == idField[0] && string(key[len(idField)+1:]) > f.lastID { // as that of a new post is
+		return list{}
+	}
 	field, term, _ := strings.Cut(string(key), "\x00")
 	if g := *f.place(hashOfField(field)+text.Hash(term), field, term); g != nil {
 		return g.list()

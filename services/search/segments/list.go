@@ -2,6 +2,7 @@ package segments
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/RoaringBitmap/roaring/v2"
 )
@@ -44,6 +45,22 @@ func (l *list) seek(document uint32) bool {
 
 func (l *list) next() bool { return l.seek(l.document + 1) }
 
+// skip passes over postings of the current block, and returns them: about as many bytes as wanted,
+// or all if less than a full block would be left.
+func (l *list) skip(wanted int) (skipped []byte) {
+	document, rest := l.document, l.block
+	if len(rest) < wanted+blockBytes {
+		document, rest = l.last, nil
+	}
+	for len(rest) > max(0, len(l.block)-wanted) {
+		distance, b := uvarint(rest)
+		n, b := uvarint(b)
+		document, rest = document+distance, b[n%2*(n/2):]
+	}
+	skipped, l.block, l.document = l.block[:len(l.block)-len(rest)], rest, document
+	return skipped
+}
+
 // positions returns how often the term occurs in the current document, and appends where.
 func (l *list) positions(at []uint32) (int, []uint32) {
 	n, b := uvarint(l.occurrences)
@@ -68,18 +85,19 @@ func among(l list, set *roaring.Bitmap) (n uint32) {
 	return n
 }
 
-func appendOccurrences(b []byte, positions bool, at []uint32) []byte {
-	if !positions {
-		return appendUvarint(b, 2*len(at))
+// addOccurrence adds one to the last posting of a block, whose n is at an offset.
+func addOccurrence(block []byte, offset int, positions bool, at uint32) []byte {
+	n, rest := uvarint(block[offset:])
+	end := len(block) - len(rest)
+	if n += 2; positions {
+		block = appendUvarint(block, at)
+		n = uint32(2*(len(block)-end) + 1)
 	}
-	if len(at) == 1 && at[0] < 0x80 {
-		return append(b, 2*1+1, byte(at[0]))
+	if n >= 0x80 {
+		return slices.Replace(block, offset, end, appendUvarint(nil, n)...)
 	}
-	encoded := make([]byte, 0, 32)
-	for _, position := range at {
-		encoded = appendUvarint(encoded, position)
-	}
-	return append(appendUvarint(b, 2*len(encoded)+1), encoded...)
+	block[offset] = byte(n)
+	return block
 }
 
 func appendUvarint[N int | uint32](b []byte, n N) []byte { return binary.AppendUvarint(b, uint64(n)) }

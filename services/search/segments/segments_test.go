@@ -333,6 +333,27 @@ func postingsOf(s text.Snapshot, prefix string) (all []string) {
 	return all
 }
 
+// The count of a word, and the length of its positions, outgrow one byte and then two.
+func TestEveryOccurrenceOfAWordIsKeptHoweverManyThereAre(t *testing.T) {
+	t.Parallel()
+	disk, memory := open(t, t.TempDir()), new(text.Memory)
+	var b text.Batch
+	for i, n := range []int{1, 63, 64, 65, 2, 200, 9000, 3} {
+		b.Put = append(b.Put, makePost(3*i+1, strings.Repeat("grapes grow ", n)).Document())
+	}
+	_ = memory.Apply(b) // never fails
+	store(t, disk, b)
+	var got, want []string
+	view(t, memory, func(s text.Snapshot) error { want = postingsOf(s, "g"); return nil })
+	view(t, disk, func(s text.Snapshot) error { got = postingsOf(s, "g"); return nil })
+	if !slices.Equal(got, want) || len(got) != 2*len(b.Put) {
+		t.Errorf("%d postings differ from the %d in memory", len(got), len(want))
+	}
+	if got, want := hitsOf(t, disk, "grape"), hitsOf(t, memory, "grape"); !slices.Equal(got, want) || len(got) != len(b.Put) {
+		t.Errorf("by its stem: %v on disk, %v in memory", got, want)
+	}
+}
+
 func TestASnapshotStaysAsItWasWhileFilesAreMergedAndFewRemain(t *testing.T) {
 	t.Parallel()
 	dir, random := t.TempDir(), rand.New(rand.NewPCG(5, 6))

@@ -14,8 +14,7 @@ func confine(fields []Field, author string) {
 	for i := range fields {
 		for j := range fields[i].Terms {
 			t := &fields[i].Terms[j]
-			t.Text = confinedTerm(author, fields[i].Name, t.Text)
-			t.Hash = Hash(t.Text)
+			*t = newTerm(confinedTerm(author, fields[i].Name, t.Text), t.At)
 		}
 		fields[i].Name = confined + fields[i].Name
 	}

@@ -2,7 +2,7 @@ package text
 
 import (
 	"encoding/binary"
-	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -42,26 +42,15 @@ type User struct {
 	Partition             uint16
 }
 
-// terms collects the terms of a field.
-type terms struct {
-	list   []Term
-	first  [128]uint8     // 1 + the place in list of the first term with a hash, 0 if there is none
-	others map[string]int // the places of those that are not in first
-	room   []uint32       // for the first occurrences of each
-}
-
 // Analyzer makes documents in memory that it uses again. The zero Analyzer is ready.
 type Analyzer struct {
-	words     []word
-	fields    []Field
-	terms     []Term
-	positions []uint32
+	words  []word
+	fields []Field
+	terms  []Term
 }
 
 // Reset makes the documents so far invalid.
-func (a *Analyzer) Reset() {
-	a.fields, a.terms, a.positions = a.fields[:0], a.terms[:0], a.positions[:0]
-}
+func (a *Analyzer) Reset() { a.fields, a.terms = a.fields[:0], a.terms[:0] }
 
 // maxRoom bounds the elements of each kind that an Analyzer keeps for later documents.
 const maxRoom = 1 << 15
@@ -76,110 +65,53 @@ func take[T any](room *[]T, n int) []T {
 	return (*room)[at : at : at+n]
 }
 
-// occurrences is for how many of them a term has room at first.
-const occurrences = 4
-
-func (a *Analyzer) newTerms(n int) terms {
-	return terms{list: take(&a.terms, n), room: take(&a.positions, occurrences*n)}
-}
-
 // only returns the terms of a field that has one.
-func (a *Analyzer) only(text string) []Term {
-	return append(take(&a.terms, 1), Term{text, append(take(&a.positions, 1), 0), Hash(text)})
-}
+func (a *Analyzer) only(text string) []Term { return append(take(&a.terms, 1), newTerm(text, 0)) }
 
-// find returns the place of a term and, if it is new, notes that it will have the next.
-func (t *terms) find(text hashed) (at int, found bool) {
-	at = len(t.list)
-	for hash, try := text.hash, 0; try < 4; hash, try = hash>>8, try+1 {
-		first := &t.first[hash%uint64(len(t.first))]
-		if *first == 0 && at < math.MaxUint8 {
-			*first = uint8(at + 1)
-			return at, false
-		}
-		if *first > 0 && t.list[*first-1].Hash == text.hash && t.list[*first-1].Text == text.text {
-			return int(*first - 1), true
-		}
+// once returns the terms of a field in which each of some texts counts once.
+func once(texts ...string) (terms []Term) {
+	texts = slices.Clone(texts)
+	slices.Sort(texts)
+	for _, s := range slices.Compact(texts) {
+		terms = append(terms, newTerm(s, 0))
 	}
-	if known, found := t.others[text.text]; found {
-		return known, true
-	}
-	if t.others == nil {
-		t.others = map[string]int{}
-	}
-	t.others[text.text] = at
-	return at, false
+	return terms
 }
-
-func (t *terms) add(text hashed, at uint32) {
-	if i, found := t.find(text); found {
-		t.list[i].At = append(t.list[i].At, at)
-	} else {
-		t.begin(text, at)
-	}
-}
-
-func (t *terms) begin(text hashed, at uint32) {
-	n := len(t.room)
-	t.room = append(append(t.room, at), make([]uint32, occurrences-1)...)
-	t.list = append(t.list, Term{})
-	term := &t.list[len(t.list)-1]
-	term.Text, term.Hash, term.At = text.text, text.hash, t.room[n:n+1:n+occurrences]
-}
-
-func (t *terms) once(texts ...string) []Term {
-	for _, s := range texts {
-		text := hash(s)
-		if _, ok := t.find(text); !ok {
-			t.begin(text, 0)
-		}
-	}
-	return t.list
-}
-
-func once(texts ...string) []Term { return new(terms).once(texts...) }
-
-// hashed is a text with its Hash.
-type hashed struct {
-	text string
-	hash uint64
-}
-
-func hash(text string) hashed { return hashed{text, Hash(text)} }
 
 // Document returns the document of a post.
 func (p Post) Document() Document { return new(Analyzer).Post(p) }
 
 // Post returns the document of a post, which is valid until Reset.
 func (a *Analyzer) Post(p Post) Document {
+	const usualOthers = 2
 	a.words = wordsIn(a.words, p.Text)
 	ws := a.words
 	language := languageOf(p.Text, ws)
-	written, stems := a.newTerms(len(ws)), a.newTerms(len(ws))
+	written, stems := take(&a.terms, len(ws)+usualOthers), take(&a.terms, len(ws)+usualOthers)
 	for i := range ws {
 		w := &ws[i]
 		if !w.run {
-			stems.add(w.stemmed(language), w.at)
+			stems = append(stems, w.stemmed(language))
 		}
-		written.add(w.written(), w.at)
+		written = append(written, w.written())
 		for _, form := range w.others() {
-			written.add(hash(form), w.at)
-			stems.add(hash(form), w.at)
+			other := newTerm(form, w.at)
+			written, stems = append(written, other), append(stems, other)
 		}
 	}
 	d := Document{ID: p.ID, Length: len(ws), Fields: append(take(&a.fields, 8),
-		Field{Name: fieldWord, Positions: true, Terms: written.list},
-		Field{Name: fieldStem, Terms: stems.list},
+		Field{Name: fieldWord, Positions: true, Terms: written},
+		Field{Name: fieldStem, Terms: stems},
 		Field{Name: fieldTag, Terms: once(p.Tags...)},
 		Field{Name: fieldAuthor, Terms: a.only(p.Author)},
 		Field{Name: fieldLanguage, Terms: a.only(language)},
 	)}
 	if p.Public {
-		var listed terms
+		var listed []string
 		for _, tag := range p.Tags {
-			listed.once(listedTerm(tag, p.Partition))
+			listed = append(listed, listedTerm(tag, p.Partition))
 		}
-		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: listed.list},
+		d.Fields = append(d.Fields, Field{Name: fieldListed, Terms: once(listed...)},
 			Field{Name: fieldLength, Terms: a.only(strconv.Itoa(roughly(len(ws))))})
 	} else {
 		confine(d.Fields, p.Author)
@@ -194,19 +126,19 @@ const maxBegin = 20
 // Document returns the document of a user.
 func (u User) Document() Document {
 	name := text.Word(u.Name)
-	var begins, shown terms
+	var begins, shown []string
 	for _, part := range append(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune("_.-", r) }), name) {
-		begins.once(beginnings(part)...)
+		begins = append(begins, beginnings(part)...)
 	}
 	for _, w := range words(u.DisplayName) {
 		for _, form := range w.forms() {
-			shown.once(beginnings(form)...)
+			shown = append(shown, beginnings(form)...)
 		}
 	}
 	return Document{ID: u.ID, Length: 1, Fields: []Field{
 		{Name: fieldName, Terms: once(name)},
-		{Name: fieldNameBegin, Terms: begins.list},
-		{Name: fieldShown, Terms: shown.list},
+		{Name: fieldNameBegin, Terms: once(begins...)},
+		{Name: fieldShown, Terms: once(shown...)},
 		{Name: fieldPartition, Terms: once(partitionTerm(u.Partition))},
 	}}
 }

@@ -43,21 +43,22 @@ type Document struct {
 	Fields []Field
 }
 
-// Field holds the distinct terms of one aspect of a document. A field has positions in
-// all documents or in none.
+// Field holds the terms of one aspect of a document, as often as they occur and in that order. A field
+// has positions in all documents or in none.
 type Field struct {
-	Name      string
+	Name      string // of at most eight bytes
 	Positions bool
 	Terms     []Term
 }
 
-// Term is a term of a document. At has one element per occurrence: its position,
-// ascending, if the field has positions.
+// Term is an occurrence of a term in a document.
 type Term struct {
 	Text string
-	At   []uint32 // one per occurrence
-	Hash uint64   // of Text
+	Hash uint64 // of Text
+	At   uint32 // its position, if the field has them
 }
+
+func newTerm(text string, at uint32) Term { return Term{text, Hash(text), at} }
 
 // Hash returns the hash of a term's text in this process. A word is looked up in several tables,
 // and hashed once.

@@ -1,6 +1,7 @@
 package text
 
 import (
+	"math/bits"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -48,15 +49,31 @@ var latin = []language{
 	{"sv", swedish.Stem, set("och att det är en som på för med av inte den jag till har ett om vi så var men de kan man när från ska eller hur nu mycket också mig")},
 }
 
-// commonIn has the places in latin of the languages in which a word is common, by its Hash.
-var commonIn = func() map[uint64][]int {
-	in := map[uint64][]int{}
-	for i, l := range latin {
-		for w := range l.common {
-			in[Hash(w)] = append(in[Hash(w)], i)
+// commonTable has words by their Hash, each in the next free place. Few places are taken.
+type commonTable [1024]commonWord
+
+type commonWord struct {
+	hash uint64
+	in   uint16 // a bit for each language of latin in which it is common
+}
+
+// of returns where a word is, or would be.
+func (t *commonTable) of(hash uint64) *commonWord {
+	for at := hash; ; at++ {
+		if w := &t[at%uint64(len(t))]; w.in == 0 || w.hash == hash {
+			return w
 		}
 	}
-	return in
+}
+
+var commonWords = func() (t commonTable) {
+	for i, l := range latin {
+		for s := range l.common {
+			w := t.of(Hash(s))
+			w.hash, w.in = Hash(s), w.in|1<<i
+		}
+	}
+	return t
 }()
 
 var russianLanguage = language{code: "ru", stem: russian.Stem}
@@ -90,8 +107,8 @@ func languageOf(s string, ws []word) string {
 			continue
 		}
 		total++
-		for _, i := range commonIn[w.hash] {
-			votes[i]++
+		for in := commonWords.of(w.hash).in; in != 0; in &= in - 1 {
+			votes[bits.TrailingZeros16(in)]++
 		}
 	}
 	best, second := 0, -1
@@ -149,9 +166,9 @@ func scriptOf(s string) string {
 
 // stem returns the stem of a word in a language. If the language is unknown, ASCII words
 // are stemmed as English.
-func (w *word) stem(code string) string { return w.stemmed(code).text }
+func (w *word) stem(code string) string { return w.stemmed(code).Text }
 
-func (w *word) stemmed(code string) hashed {
+func (w *word) stemmed(code string) Term {
 	if code == Unknown && ascii(w.lower) {
 		code = "en"
 	}
@@ -166,7 +183,7 @@ func (w *word) stemmed(code string) hashed {
 	w = &word{lower: strings.Clone(w.lower)} // or the whole text would be kept
 	env := snowballstem.NewEnv(w.bare())
 	l.stem(env)
-	stem := hash(text.Word(env.Current()))
+	stem := newTerm(text.Word(env.Current()), 0)
 	place.Store(&stemming{l.code, w.lower, stem})
 	return stem
 }
@@ -177,7 +194,7 @@ var stemmed [8192]atomic.Pointer[stemming]
 
 type stemming struct {
 	code, word string
-	stem       hashed
+	stem       Term
 }
 
 func lookUp(code string) *language {

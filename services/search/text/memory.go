@@ -58,12 +58,14 @@ func (m *Memory) add(d Document) {
 	for _, f := range d.Fields {
 		for _, t := range f.Terms {
 			k := termKey{f.Name, t.Text}
-			p := Posting{Document: s.number, Count: len(t.At), Length: float64(d.Length)}
-			if f.Positions {
-				p.At = slices.Clone(t.At)
+			at, known := find(m.terms[k], s.number)
+			if !known {
+				m.terms[k], s.terms = append(m.terms[k], Posting{Document: s.number, Length: float64(d.Length)}), append(s.terms, k)
 			}
-			m.terms[k] = append(m.terms[k], p)
-			s.terms = append(s.terms, k)
+			p := &m.terms[k][at]
+			if p.Count++; f.Positions {
+				p.At = append(p.At, t.At)
+			}
 		}
 	}
 	m.ids[s.number], m.docs[d.ID] = d.ID, s

@@ -30,7 +30,7 @@ func (o origin) span(start, end int) (int, int) {
 // its ordinary width, and the path of a link is decoded.
 func composed(s string) (string, origin) {
 	s, decoded := unescaped(s)
-	if norm.NFKC.IsNormalString(s) {
+	if ascii(s) || norm.NFKC.IsNormalString(s) {
 		return s, decoded
 	}
 	var b []byte

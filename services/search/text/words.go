@@ -1,6 +1,7 @@
 package text
 
 import (
+	"encoding/binary"
 	"slices"
 	"strings"
 	"unicode"
@@ -31,11 +32,11 @@ type word struct {
 func (w *word) forms() []string { return append([]string{w.folded}, w.others()...) }
 
 // written returns the folded form, which for most words is the one in lower case.
-func (w *word) written() hashed {
+func (w *word) written() Term {
 	if w.folded == w.lower {
-		return hashed{w.lower, w.hash}
+		return Term{w.lower, w.hash, w.at}
 	}
-	return hash(w.folded)
+	return newTerm(w.folded, w.at)
 }
 
 // others returns the forms besides the folded one.
@@ -70,15 +71,18 @@ func wordsIn(room []word, typed string) []word {
 func split(out []word, s string) []word {
 	at := uint32(0)
 	for i := 0; i < len(s); {
-		r, size := utf8.DecodeRuneInString(s[i:])
-		switch n := simple(s[i:]); {
-		case n > 0:
-			out = append(out, word{})
-			w, lower := &out[len(out)-1], strings.ToLower(s[i:i+n])
-			w.folded, w.lower, w.start, w.end, w.at = lower, lower, i, i+n, at
-			i, at = i+n, at+1
-		case r == ' ':
+		if c := s[i]; c < utf8.RuneSelf && alphanumerics[c] == 0 {
 			i++
+			continue
+		}
+		if lower := simple(s[i:]); lower != "" {
+			out = append(out, word{})
+			w := &out[len(out)-1]
+			w.folded, w.lower, w.start, w.end, w.at = lower, lower, i, i+len(lower), at
+			i, at = w.end, at+1
+			continue
+		}
+		switch r, size := utf8.DecodeRuneInString(s[i:]); {
 		case unspaced(r):
 			end := i + span(s[i:], func(r rune) bool { return unspaced(r) || attached(r) })
 			out, at = appendRun(out, s, i, end, at)
@@ -102,16 +106,31 @@ func split(out []word, s string) []word {
 	return out
 }
 
-// simple returns the length of the word at the beginning of s if it has only letters and digits
-// of ASCII, and 0 otherwise. Most words do, and need none of the rules for others.
-func simple(s string) (n int) {
-	for n < len(s) && ((s[n]|0x20)-'a' < 26 || s[n]-'0' < 10) {
-		n++
+// alphanumerics has the letters and digits of ASCII in lower case, and 0 for other bytes.
+var alphanumerics = func() (lower [256]byte) {
+	for r := range rune(utf8.RuneSelf) {
+		if letter(r) {
+			lower[r] = byte(unicode.ToLower(r))
+		}
 	}
-	if n > maxWord || n < len(s) && (s[n] >= utf8.RuneSelf || s[n] == '\'' || s[n] == '`') {
-		return 0
+	return lower
+}()
+
+// simple returns the word at the beginning of s in lower case if it has only alphanumerics, and ""
+// otherwise. Most words do, and need none of the rules for others.
+func simple(s string) string {
+	n, capitals := 0, byte(0)
+	for ; n < len(s) && alphanumerics[s[n]] != 0; n++ {
+		capitals |= alphanumerics[s[n]] ^ s[n]
 	}
-	return n
+	switch {
+	case n > maxWord || n < len(s) && (s[n] >= utf8.RuneSelf || s[n] == '\'' || s[n] == '`'):
+		return ""
+	case capitals != 0:
+		return strings.ToLower(s[:n])
+	default:
+		return s[:n]
+	}
 }
 
 // join finds the words that are written as one, or apart, or with a hyphen.
@@ -119,7 +138,7 @@ func join(s string, ws []word) {
 	for i := 0; i < len(ws); {
 		next := i + 1
 		whole := ws[i].folded
-		for next < len(ws) && joined(s, &ws[next-1], &ws[next]) {
+		for next < len(ws) && s[ws[next].start-1] != ' ' && joined(s, &ws[next-1], &ws[next]) {
 			whole += ws[next].folded
 			next++
 		}
@@ -274,6 +293,9 @@ func appendRun(out []word, s string, start, end int, at uint32) ([]word, uint32)
 }
 
 func ascii(s string) bool {
+	for len(s) >= 8 && binary.LittleEndian.Uint64([]byte(s[:8]))&0x8080808080808080 == 0 {
+		s = s[8:]
+	}
 	for i := range len(s) {
 		if s[i] >= utf8.RuneSelf {
 			return false
