@@ -247,7 +247,7 @@ func newView(id string, slot store.Slot, row crdt.Row) (*view, error) {
 	if mentions {
 		shown.Entities = nil // added with the names that they have then
 	}
-	raw, err := social.JSON(shown)
+	raw, err := social.JSON(&shown)
 	if err != nil {
 		return nil, fmt.Errorf("encode post %s: %w", id, err)
 	}
