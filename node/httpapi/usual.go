@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"net/http"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	strict "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -56,21 +58,42 @@ func unfiltered(x *exchange, in *PostFilter) bool {
 // written reads a new post or reply that has a text, and nothing attached.
 func written(x *exchange, in *NewPostInput) bool {
 	const maxKey, maxID = 128, 26
+	post := &in.Body.NewPost
+	if x.r.Header.Get("Content-Type") != "application/json" || !textAlone(x.body, post) && !textAndMore(x.body, post) {
+		return false
+	}
+	in.Key = x.r.Header.Get(client.HeaderIdempotency)
+	return post.Text != "" && len(post.Text) <= social.MaxText && len(post.ReplyTo) <= maxID && len(in.Key) <= maxKey
+}
+
+// textAlone reads an object of one member, without spaces between its parts.
+func textAlone(body []byte, into *client.NewPost) bool {
+	quoted, begun := bytes.CutPrefix(body, []byte(`{"text":`))
+	quoted, ended := bytes.CutSuffix(quoted, []byte("}"))
+	if !begun || !ended || bytes.Contains(quoted, []byte(`","`)) {
+		return false
+	}
+	text, err := jsontext.AppendUnquote(nil, quoted)
+	into.Text = string(text)
+	return err == nil
+}
+
+func textAndMore(body []byte, into *client.NewPost) bool {
 	var post struct {
 		Text       string             `json:"text"`
 		ReplyTo    string             `json:"reply_to"`
 		Visibility *social.Visibility `json:"visibility"`
 	}
-	if x.r.Header.Get("Content-Type") != "application/json" || strict.Unmarshal(x.body, &post, exactMembers) != nil {
+	if strict.Unmarshal(body, &post, exactMembers) != nil {
 		return false
 	}
 	if v := post.Visibility; v != nil {
-		if in.Body.Visibility = *v; *v != social.Public && *v != social.Followers && *v != social.Direct {
+		if into.Visibility = *v; *v != social.Public && *v != social.Followers && *v != social.Direct {
 			return false
 		}
 	}
-	in.Key, in.Body.Text, in.Body.ReplyTo = x.r.Header.Get(client.HeaderIdempotency), post.Text, post.ReplyTo
-	return post.Text != "" && len(post.Text) <= social.MaxText && len(post.ReplyTo) <= maxID && len(in.Key) <= maxKey
+	into.Text, into.ReplyTo = post.Text, post.ReplyTo
+	return true
 }
 
 func (r *rawReply) send(x *exchange) error {

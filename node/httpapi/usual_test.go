@@ -54,6 +54,9 @@ func FuzzAUsualPostIsServedAsHumaServesIt(f *testing.F) {
 	} {
 		f.Add(`{"text":"a\n\u00e4"`+members+`}`, "")
 	}
+	for _, value := range []string{`"`, `"a`, `a"`, `"a" `, ` "a"`, `"a""b"`, `"a", "sensitive":"b"`, `"a\",\""`, `"a\"`, `"\x"`, "\"a\n\"", `null`, `1`} {
+		f.Add(`{"text":`+value+`}`, "")
+	}
 	for _, n := range []int{0, 128, 129, 5000, 5001} {
 		f.Add(`{"text":"`+strings.Repeat("a", n)+`"}`, "")
 		f.Add(`{"text":"a"}`, strings.Repeat("k", n))
