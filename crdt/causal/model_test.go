@@ -28,8 +28,10 @@ func drawRange(t *rapid.T) causal.Range {
 	return causal.Range{First: first, Last: rapid.Uint64Range(first, min(span, first+6)).Draw(t, "last")}
 }
 
-func drawPair(t *rapid.T) pair {
-	p := pair{causal.NewVector(), set{}}
+func drawPair(t *rapid.T) pair { return drawInto(t, causal.NewVector()) }
+
+func drawInto(t *rapid.T, empty *causal.Vector) pair {
+	p := pair{empty, set{}}
 	for range rapid.IntRange(0, 12).Draw(t, "ranges") {
 		replica := causal.Replica(rapid.IntRange(1, 3).Draw(t, "replica"))
 		r := drawRange(t)
@@ -77,6 +79,17 @@ func checkNormal(t *rapid.T, rs causal.Ranges) {
 func TestVectorIsASetOfDots(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) { drawPair(t).check(t) })
+}
+
+func TestAClearedVectorIsLikeANewOne(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		v := causal.NewVector()
+		for range 3 {
+			drawInto(t, v).check(t)
+			v.Clear()
+		}
+	})
 }
 
 func TestMergeIsUnion(t *testing.T) {

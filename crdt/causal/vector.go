@@ -44,9 +44,20 @@ func (v *Vector) Add(d Dot) { v.AddRange(d.Replica, Range{d.Seq, d.Seq}) }
 func (v *Vector) AddRange(replica Replica, r Range) {
 	i, found := v.search(replica)
 	if !found {
-		v.seen = slices.Insert(v.seen, i, history{replica: replica})
+		v.seen = slices.Insert(v.seen, i, history{replica, v.spare()})
 	}
 	v.seen[i].Ranges = v.seen[i].Add(r)
+}
+
+// Clear removes all dots, and keeps their memory for the next. No result of Ranges stays valid.
+func (v *Vector) Clear() { v.seen = v.seen[:0] }
+
+// spare returns the memory that Clear has left after the last replica, if any.
+func (v *Vector) spare() Ranges {
+	if n := len(v.seen); n < cap(v.seen) {
+		return v.seen[:n+1][n].Ranges[:0]
+	}
+	return nil
 }
 
 // Merge adds all dots of o to v.

@@ -52,7 +52,10 @@ func parseDataKey(b []byte) (store.Key, error) {
 }
 
 func indexKey(family store.Family, sort string) []byte {
-	b := make([]byte, 0, 2+len(sort))
+	return appendIndexKey(make([]byte, 0, 2+len(sort)), family, sort)
+}
+
+func appendIndexKey(b []byte, family store.Family, sort string) []byte {
 	return append(append(b, spaceIndex, byte(family)), sort...)
 }
 

@@ -22,7 +22,7 @@ type txn struct {
 	slab     []staged           // where most of rows lie
 	dirty    []*staged
 	parts    []part            // by partition
-	used     []store.Partition // whose parts are not zero
+	used     []store.Partition // whose parts are not empty
 	batch    store.Batch
 	bytes    []byte // where most keys and values of batch lie
 	changes  []store.Change
@@ -73,7 +73,8 @@ func (s *Store) newTxn(snapshot store.Snapshot) *txn {
 	}
 	clear(t.rows)
 	for _, p := range t.used {
-		t.parts[p] = part{}
+		t.parts[p] = part{seenBy: seenBy{adding: t.parts[p].adding}}
+		t.parts[p].adding.Clear()
 	}
 	clear(t.named)
 	clear(t.slab)
@@ -452,7 +453,8 @@ func (t *txn) put(k store.Key, r *staged) {
 	grown.marks += one(len(r.row.Removed) > 0) - one(r.marked)
 	if exists := r.row.Exists(); exists != r.existed && t.s.cfg.Indexed(k.Family) {
 		if exists {
-			t.batch.Put(indexKey(k.Family, k.Sort), binary.BigEndian.AppendUint16(nil, uint16(k.Slot)))
+			key := t.keep(appendIndexKey(t.bytes, k.Family, k.Sort))
+			t.batch.Put(key, t.keep(binary.BigEndian.AppendUint16(t.bytes, uint16(k.Slot))))
 		} else {
 			t.batch.Delete(indexKey(k.Family, k.Sort))
 		}
