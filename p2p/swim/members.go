@@ -46,8 +46,10 @@ func (s *Swim) Member(id p2p.NodeID) (p2p.Member, bool) {
 
 // Alive implements p2p.Members.
 func (s *Swim) Alive(id p2p.NodeID) bool {
-	m, _ := s.Member(id)
-	return m.Alive
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	m := s.members[id]
+	return m != nil && m.Alive
 }
 
 // Updates implements p2p.Members.
