@@ -140,6 +140,9 @@ func (m *Machine) Shed() {
 	m.engine.Shed()
 }
 
+// Applied returns a number that grows by one with each write that the node stores.
+func (m *Machine) Applied() uint64 { return m.store.Last() }
+
 // answerDNS starts the DNS server if it is configured.
 func (m *Machine) answerDNS(cfg config.Config, metrics prometheus.Registerer) error {
 	if cfg.DNS == "" {

@@ -87,7 +87,7 @@ func (v *nodeVerb) Run(c *console) error {
 		return &hinted{fmt.Errorf("starting the node: %w", err), "fix the problem and start it again; --log-level debug shows more"}
 	}
 	if os.Getenv("GOGC") == "" {
-		go paceMemory(ctx, n.Shed)
+		go paceMemory(ctx, n.Applied, n.Shed)
 	}
 	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
 		return fmt.Errorf("running the node: %w", err)
