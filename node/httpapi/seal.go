@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
+	"sync"
 
 	"github.com/tink-crypto/tink-go/v2/daead/subtle"
 	"github.com/zeebo/xxh3"
@@ -22,10 +22,33 @@ import (
 type seals struct {
 	cipher *subtle.AESSIV
 	mixed  func() bool
-	last   *[1024]atomic.Pointer[sealing] // by hash: pages are asked for again and again
+	last   *[1024]sealing // by hash: pages are asked for again and again
 }
 
-type sealing struct{ text, use, sealed string }
+// sealing has a text, its use, and what they were sealed as. As strings these would lie scattered
+// among the garbage of a busy node, and keep twenty times their size from being given back.
+type sealing struct {
+	mu             sync.Mutex
+	text, use, end uint8 // where in data each ends
+	data           [245]byte
+}
+
+func (s *sealing) get(text, use string) (made string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if string(s.data[:s.text]) != text || string(s.data[s.text:s.use]) != use {
+		return ""
+	}
+	return string(s.data[s.use:s.end])
+}
+
+func (s *sealing) put(text, use, made string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if data := text + use + made; len(data) <= len(s.data) {
+		s.text, s.use, s.end = uint8(len(text)), uint8(len(text)+len(use)), uint8(copy(s.data[:], data))
+	}
+}
 
 // sealed begins a sealed text. No text of a build that did not seal begins like this.
 const sealed = "1."
@@ -43,7 +66,7 @@ func newSeals(key []byte, mixed func() bool) (seals, error) {
 		return seals{}, fmt.Errorf("derive the key of cursors: %w", err)
 	}
 	cipher, err := subtle.NewAESSIV(long)
-	return seals{cipher, mixed, new([1024]atomic.Pointer[sealing])}, err
+	return seals{cipher, mixed, new([1024]sealing)}, err
 }
 
 // seal returns a text that open accepts for the same use. Equal texts are sealed alike, so
@@ -53,18 +76,18 @@ func (s seals) seal(text, use string) string {
 		return text
 	}
 	place := &s.last[xxh3.HashString(text)%uint64(len(s.last))]
-	if known := place.Load(); known != nil && known.text == text && known.use == use {
-		return known.sealed
+	if known := place.get(text, use); known != "" {
+		return known
 	}
 	b, err := s.cipher.EncryptDeterministically([]byte(text), []byte(use))
 	if err != nil {
 		panic(err) // the text is longer than any address space
 	}
-	made := &sealing{text, use, sealed + base64.RawURLEncoding.EncodeToString(b)}
+	made := sealed + base64.RawURLEncoding.EncodeToString(b)
 	if use != eventOf {
-		place.Store(made)
+		place.put(text, use, made)
 	}
-	return made.sealed
+	return made
 }
 
 // open returns the text that was sealed for a use, and false if there is none. Earlier

@@ -162,3 +162,19 @@ func TestNothingIsSealedWhileANodeOfAnEarlierBuildMayGetIt(t *testing.T) {
 		t.Errorf("what was sealed before gives %d, and %q", rec.Code, w.cut.Cursor)
 	}
 }
+
+func TestATextIsSealedAlikeAgainAndOnlyForItsUse(t *testing.T) {
+	t.Parallel()
+	s, err := newSeals(nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text := "a"; len(text) < 300; text += "a" {
+		for _, use := range []string{"one", "another"} {
+			first, again := s.seal(text, use), s.seal(text, use)
+			if got, ok := s.open(again, use); again != first || !ok || got != text {
+				t.Fatalf("%d bytes for %s are sealed as %s, and then as %s", len(text), use, first, again)
+			}
+		}
+	}
+}
