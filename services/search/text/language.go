@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"unicode"
 
 	"github.com/blevesearch/snowballstem"
@@ -173,28 +173,58 @@ func (w *word) stemmed(code string) Term {
 		code = "en"
 	}
 	place := &stemmed[w.hash%uint64(len(stemmed))]
-	if known := place.Load(); known != nil && known.code == code && known.word == w.lower {
-		return known.stem
+	if stem, known := place.get(code, w.lower); known {
+		return stem
 	}
 	l := lookUp(code)
 	if l == nil {
 		return w.written()
 	}
-	w = &word{lower: strings.Clone(w.lower)} // or the whole text would be kept
 	env := snowballstem.NewEnv(w.bare())
 	l.stem(env)
 	stem := newTerm(text.Word(env.Current()), 0)
-	place.Store(&stemming{l.code, w.lower, stem})
+	place.put(code, w.lower, stem)
 	return stem
 }
 
 // stemmed has the words that were stemmed last, by their hashes. A few thousand words make
 // most of any text.
-var stemmed [8192]atomic.Pointer[stemming]
+var stemmed [8192]stemming
 
+// stemming fills one line of the processor's cache. As strings, its parts would lie scattered among
+// the garbage of a busy node, and each would keep a page of the heap from being given back.
 type stemming struct {
-	code, word string
-	stem       Term
+	mu        sync.Mutex
+	hash      uint64 // of the stem
+	code      [2]byte
+	shared    uint8 // bytes of the word with which the stem begins
+	word, end uint8 // where in data the word and the rest of the stem end
+	data      [43]byte
+}
+
+func (s *stemming) get(code, word string) (stem Term, known bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if string(s.code[:]) != code || string(s.data[:s.word]) != word {
+		return stem, false
+	}
+	if stem = (Term{Text: word[:s.shared], Hash: s.hash}); s.end > s.word {
+		stem.Text += string(s.data[s.word:s.end])
+	}
+	return stem, true
+}
+
+func (s *stemming) put(code, word string, stem Term) {
+	shared := 0
+	for shared < min(len(word), len(stem.Text)) && word[shared] == stem.Text[shared] {
+		shared++
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if data := word + stem.Text[shared:]; len(data) <= len(s.data) {
+		s.hash, s.shared, s.word, s.end = stem.Hash, uint8(shared), uint8(len(word)), uint8(copy(s.data[:], data))
+		copy(s.code[:], code)
+	}
 }
 
 func lookUp(code string) *language {
