@@ -44,6 +44,7 @@ type Machine struct {
 	host     *libp2pnet.Host
 	swim     *swim.Swim
 	engine   *badgerdb.DB
+	segments *segments.Index
 	rejoins  bool // it has been a member of a cluster
 	ready    config.Ready
 	scheme   string // of the API's URL: http:// or https://
@@ -96,7 +97,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		return err
 	}
 	m.parts.add("the files of the search index", index.Close)
-	deps.Index = index
+	deps.Index, m.segments = index, index
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
 		if err == nil {
@@ -138,6 +139,7 @@ func (m *Machine) Shed() {
 	m.cached.shed()
 	m.store.Shed()
 	m.engine.Shed()
+	m.segments.Shed()
 }
 
 // Applied returns a number that grows by one with each write that the node stores.
