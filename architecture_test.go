@@ -16,13 +16,13 @@ import (
 // reading a change log. Tests in the package itself may also import its own floor; tests
 // in package x_test may import any floor.
 var floors = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/text", "services/crew"},
-	1: {"store", "services/pictures", "services/recordings", "services/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/workerpool"},
+	1: {"store", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/storetest", "store/archive"},
-	3: {"store/replica", "store/depot", "store/blocks", "services/schema", "services/coherent", "services/scatter", "services/changefeed"},
-	4: {"node/client", "node/trace", "services/users", "services/policy", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/files", "services/search/text", "services/servicetest"},
-	5: {"services/fanout", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/jobs", "services/background", "services/moderation", "node/mail", "services/previews", "services/objects", "node/config", "node/backups", "node/dns", "node/http1", "node/routing", "node/console", "node/history", "node/loadgen", "node/verdict", "node/mirror", "node/columns"},
-	6: {"node/outbound", "node/httpapi", "node/operator", "node/s3"},
+	3: {"store/replica", "store/depot", "store/blocks", "services/platform/schema", "services/platform/cache", "services/platform/scatter", "services/platform/logtail"},
+	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/platform/files", "services/search/text", "services/platform/servicetest"},
+	5: {"services/fanout", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/ops/backups", "node/front/dns", "node/http1", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
+	6: {"node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3"},
 	7: {"node"},
 	8: {"testnet/..."},
 	9: {"cmd/grapevine"},
@@ -32,12 +32,12 @@ var floors = [][]string{
 // the others, and the packages of a tree may import each other.
 var families = [][]string{
 	{"crdt", "crdt/causal", "crdt/hlc"},
-	{"services/social", "services/text"},
+	{"services/social", "services/platform/text"},
 	{"testnet/..."},
 }
 
 // helpers are packages for tests. Only tests and other helpers may import them.
-var helpers = []string{"p2p/p2ptest", "store/storetest", "services/servicetest"}
+var helpers = []string{"p2p/p2ptest", "store/storetest", "services/platform/servicetest"}
 
 // boundary restricts an import to a few packages.
 type boundary struct {
@@ -68,7 +68,7 @@ var boundaries = []boundary{
 		"a test compares with bleve's ranking; what ranks must be ours to be the same on all nodes"},
 	{"github.com/blevesearch/snowballstem/...", []string{"services/search/text"}, false,
 		"one package cuts texts into the words that are searched"},
-	{"mvdan.cc/xurls/...", []string{"services/text"}, false,
+	{"mvdan.cc/xurls/...", []string{"services/platform/text"}, false,
 		"one package finds links in texts, or readers would see others than notifications and search"},
 	{"github.com/klauspost/compress/...", []string{"store/archive", "store/badgerdb"}, false,
 		"a format on disk has one package that reads and writes it: the file of a backup, and Badger's tables"},
@@ -76,17 +76,17 @@ var boundaries = []boundary{
 		"one package knows which replies gain from compression, and which must not be compressed"},
 	{"github.com/minio/...", []string{"store/depot"}, false,
 		"who writes backups knows archive.Depot, and not what keeps them"},
-	{"github.com/minio/minio-go/v7/pkg/signer", []string{"node/s3", "testnet/internal/bench"}, false,
+	{"github.com/minio/minio-go/v7/pkg/signer", []string{"node/front/s3", "testnet/internal/bench"}, false,
 		"one package knows the signatures of S3; the benchmark signs as a client"},
-	{"github.com/versity/...", []string{"node/s3", "testnet/internal/peers"}, false,
+	{"github.com/versity/...", []string{"node/front/s3", "testnet/internal/peers"}, false,
 		"the protocol of S3 stays behind services/objects; the library has state of its own, so simulated nodes cannot have it"},
 	{"github.com/gen2brain/...", []string{"cmd/grapevine"}, false,
 		"these decoders can be neither interrupted nor bounded, so they run in a process of their own"},
-	{"github.com/miekg/...", []string{"node/dns"}, false,
+	{"github.com/miekg/...", []string{"node/front/dns"}, false,
 		"one package knows DNS; the others know addresses of nodes"},
-	{"github.com/wneessen/...", []string{"node/mail"}, false,
+	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write letters, and do not know how they travel"},
-	{"modernc.org/...", []string{"node/mirror"}, false,
+	{"modernc.org/...", []string{"node/export/sqlreplica"}, false,
 		"one package writes to databases of others; a cluster itself needs none"},
 	{"github.com/danielgtaylor/huma/...", []string{"node/httpapi"}, false,
 		"services do not know that they are served over HTTP"},
@@ -96,12 +96,12 @@ var boundaries = []boundary{
 		"one package makes and checks tokens, so that their rules are in one place"},
 	{"golang.org/x/crypto/argon2", []string{"services/users"}, false,
 		"one package hashes passwords, so that the machine's load from it is bounded once"},
-	{"net/http", []string{"node/client", "node/loadgen", "node/console", "node/trace", "node/http1", "node/httpapi", "node/outbound", "node/s3", "node", "testnet/...", "cmd/grapevine"}, false,
+	{"net/http", []string{"node/client", "node/ops/loadgen", "node/front/console", "node/ops/trace", "node/http1", "node/httpapi", "node/outbound", "node/front/s3", "node", "testnet/...", "cmd/grapevine"}, false,
 		"services and store do not know that they are served over HTTP"},
 	{"log", []string{"p2p/swim"}, false,
 		"logs go to the *slog.Logger that was passed in; memberlist alone knows only the old one"},
-	{"grapevine/store/replica", []string{"node", "node/operator", "node/routing"}, true,
-		"who uses the store uses store.Rows and store.ChangeLog; node alone builds it, node/routing implements its Router, and node/operator shows the state of its copies"},
+	{"grapevine/store/replica", []string{"node", "node/ops/operator", "node/routing"}, true,
+		"who uses the store uses store.Rows and store.ChangeLog; node alone builds it, node/routing implements its Router, and node/ops/operator shows the state of its copies"},
 	{"grapevine/store/badgerdb", []string{"node", "testnet/..."}, true,
 		"who uses an engine uses store.Engine; node alone builds it"},
 	{"grapevine/store/memdb", []string{"testnet/..."}, true,
@@ -117,7 +117,7 @@ var boundaries = []boundary{
 // pure packages only compute: they do no I/O, start no goroutines and do not read the
 // clock.
 var pure = []string{
-	"crdt", "crdt/hlc", "crdt/causal", "p2p", "store", "store/ring", "services/social", "services/text", "services/schema", "services/tables",
+	"crdt", "crdt/hlc", "crdt/causal", "p2p", "store", "store/ring", "services/social", "services/platform/text", "services/platform/schema", "node/export/tables",
 }
 
 func TestArchitectureRulesHold(t *testing.T) {

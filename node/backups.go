@@ -3,9 +3,9 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/backups"
 	"grapevine/node/client"
-	"grapevine/node/operator"
+	"grapevine/node/ops/backups"
+	"grapevine/node/ops/operator"
 )
 
 // backups returns what reads and writes backups of this node.

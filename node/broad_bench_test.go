@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/node"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

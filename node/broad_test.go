@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

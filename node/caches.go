@@ -5,16 +5,16 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/coherent"
+	"grapevine/services/platform/cache"
 )
 
 // cacheFigures is a Prometheus collector for the caches of the services, by name. It
 // reads their counters at each scrape.
-type cacheFigures map[string]coherent.Measured
+type cacheFigures map[string]cache.Measured
 
 // cachesOf returns the caches of services, whose names must be unique.
 func cachesOf(services ...interface {
-	Caches() map[string]coherent.Measured
+	Caches() map[string]cache.Measured
 }) cacheFigures {
 	all := cacheFigures{}
 	for _, s := range services {

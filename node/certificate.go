@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // certificatePace is the interval at which the certificate files are checked.

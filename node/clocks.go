@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"grapevine/node/operator"
+	"grapevine/node/ops/operator"
 	"grapevine/p2p"
 )
 

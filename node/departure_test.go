@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"grapevine/node/client"
-	"grapevine/node/dns"
+	"grapevine/node/front/dns"
 )
 
 // healthy returns the nodes that can serve requests, the nearest first. Nodes known by a

@@ -8,8 +8,8 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/p2p"
-	"grapevine/services/files"
 	"grapevine/services/objects"
+	"grapevine/services/platform/files"
 	"grapevine/store"
 	"grapevine/store/blocks"
 	"grapevine/store/ring"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"grapevine/p2p/simnet"
-	"grapevine/services/files"
-	"grapevine/services/schema"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 	blockstore "grapevine/store/blocks"

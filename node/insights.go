@@ -5,7 +5,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/services/insights"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -8,11 +8,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
-	"grapevine/services/background"
 	"grapevine/services/jobs"
+	"grapevine/services/jobs/builtin"
 	"grapevine/services/moderation"
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
 	"grapevine/store"
@@ -57,8 +57,8 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 }
 
 // startOwnJobs starts to do the jobs that the returned service and moderation take on.
-func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *background.Service {
-	later := &background.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
+func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
+	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
 	n.parts.add("the cluster's own jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
 			social.PostsQueue: later.Publish, social.ExportsQueue: later.Export, social.ImportsQueue: later.Import, social.HeldQueue: moderators.Lapse,

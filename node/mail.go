@@ -3,7 +3,7 @@ package node
 import (
 	"fmt"
 
-	"grapevine/node/mail"
+	"grapevine/node/outbound/mail"
 )
 
 // startMail starts to send e-mail.

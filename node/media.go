@@ -2,7 +2,7 @@ package node
 
 import (
 	"grapevine/services/media"
-	"grapevine/services/policy"
+	"grapevine/services/moderation/policy"
 )
 
 func (n *Node) makeMedia(rules *policy.Service) *media.Service {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 

@@ -17,10 +17,10 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/node/mirror"
+	"grapevine/node/export/sqlreplica"
+	"grapevine/node/export/tables"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
-	"grapevine/services/tables"
 )
 
 // TestAReplicaHasWhatTheClusterHas, although nodes fail while it follows, and it starts again. What
@@ -118,7 +118,7 @@ func (s *simulation) mingle(who *account, people []*account, random *rand.Rand) 
 // replicate has a replica follow a node for some time or, if that is 0, until it has everything.
 func (s *simulation) replicate(file string, node int, d time.Duration) {
 	s.t.Helper()
-	m, err := mirror.Open(context.Background(), "sqlite:"+file, true)
+	m, err := sqlreplica.Open(context.Background(), "sqlite:"+file, true)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"grapevine/node/config"
-	"grapevine/node/s3"
+	"grapevine/node/front/s3"
 )
 
 // serveS3 serves the object store if an address for it is configured.

@@ -13,7 +13,7 @@ import (
 	"grapevine/node/client"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -3,7 +3,7 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/trace"
+	"grapevine/node/ops/trace"
 )
 
 // startTracing traces requests across nodes, in the logs and, if configured, to an OTLP

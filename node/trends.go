@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/p2p"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/trends"
 	"grapevine/store"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"grapevine/node"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 )
 
 // A family that needs a later version could be written nowhere.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"grapevine/node/outbound"
 	"grapevine/services/notify"
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 	"grapevine/store"

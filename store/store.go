@@ -24,7 +24,7 @@ type Slot uint16
 type Partition uint16
 
 // Family distinguishes the kinds of rows within a slot. Values are assigned by
-// services/schema.
+// services/platform/schema.
 type Family uint8
 
 // MaxSort bounds the bytes of a key's Sort. Nodes of the first release read no more than 512, so

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/check"
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/dataset"

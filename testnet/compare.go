@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/model"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/load"

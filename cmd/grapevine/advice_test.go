@@ -113,7 +113,7 @@ func TestEveryCommandThatPeopleAreToldToRunIsOneThatRuns(t *testing.T) {
 	t.Parallel()
 	commands := newParser(t)
 	found := 0
-	for _, dir := range []string{".", "../../node", "../../node/operator", "../../node/verdict"} {
+	for _, dir := range []string{".", "../../node", "../../node/ops/operator", "../../node/ops/health"} {
 		for _, text := range said(t, dir) {
 			for _, command := range advised.FindAllStringSubmatch(text, -1) {
 				if strings.HasSuffix(command[1], "--help") {

@@ -8,7 +8,7 @@ import (
 	"github.com/gen2brain/avif"
 	"github.com/gen2brain/heic"
 
-	"grapevine/services/pictures"
+	"grapevine/services/media/pictures"
 )
 
 // convertVerb is the converter that a node starts for a picture: see pictures.New.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 type doctorVerb struct {
@@ -146,12 +146,12 @@ func (x examination) diagnose() diagnosis {
 	members := make([]client.Member, len(x.sight.Nodes))
 	for i, r := range x.sight.Nodes {
 		members[i] = r.Member
-		if verdict.Counts(r.Member) && r.Health == nil {
+		if health.Counts(r.Member) && r.Health == nil {
 			d.Unseen = append(d.Unseen, cmp.Or(r.Member.Name, short(r.Member.ID)))
 		}
 	}
 	d.note("status", x.sight.Problems)
-	names := verdict.NamesOf(members)
+	names := health.NamesOf(members)
 	for _, check := range checks() {
 		if check.measured && x.links == nil {
 			d.Unlooked = append(d.Unlooked, check.name)
@@ -317,7 +317,7 @@ func (x examination) missing() (found []client.Finding) {
 
 // answering returns the reports of the members of the ring that answer.
 func (x examination) answering() []client.NodeReport {
-	return slices.DeleteFunc(slices.Clone(x.sight.Nodes), func(r client.NodeReport) bool { return r.Health == nil || !verdict.Counts(r.Member) })
+	return slices.DeleteFunc(slices.Clone(x.sight.Nodes), func(r client.NodeReport) bool { return r.Health == nil || !health.Counts(r.Member) })
 }
 
 // grouped returns the short ids of the nodes by value.

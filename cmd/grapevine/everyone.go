@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 // answer is the reply of one node, or the reason why there is none.
@@ -44,7 +44,7 @@ func everyone[T any](ctx context.Context, c *client.Client, wait time.Duration,
 	}
 	var out []answer[T]
 	for _, m := range members {
-		if verdict.Counts(m) || m.Self {
+		if health.Counts(m) || m.Self {
 			out = append(out, answer[T]{member: m})
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/columns"
+	"grapevine/node/export/dump"
 )
 
 type exportVerb struct {
@@ -40,7 +40,7 @@ func (v *exportVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	plan := columns.Plan{Format: v.Format, Direct: v.Direct}
+	plan := dump.Plan{Format: v.Format, Direct: v.Direct}
 	if plan.Since, err = parseSince(v.Since); err != nil {
 		return err
 	}
@@ -49,8 +49,8 @@ func (v *exportVerb) Run(c *console) error {
 		return c.asked(err)
 	}
 	plan.Cluster, plan.Partitions = ring.Cluster, ring.Partitions
-	folder, err := columns.Open(v.Dir, plan)
-	if errors.Is(err, columns.ErrOther) {
+	folder, err := dump.Open(v.Dir, plan)
+	if errors.Is(err, dump.ErrOther) {
 		return &hinted{err, "name another folder, or repeat the command that this one is from"}
 	}
 	if err != nil {

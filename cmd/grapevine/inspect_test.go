@@ -10,7 +10,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 // loadAt returns the load of a node after this uptime in seconds and this many requests
@@ -124,7 +124,7 @@ func cluster(n int) client.Overview {
 		}
 		o.Nodes = append(o.Nodes, r)
 	}
-	o.Verdict = verdict.Of(sightOf(o))
+	o.Verdict = health.Of(sightOf(o))
 	return o
 }
 
@@ -196,7 +196,7 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 				t.Fatalf("a healthy cluster: %+v", d)
 			}
 			c.harm(&x)
-			x.sight.Verdict = verdict.Of(sightOf(x.sight))
+			x.sight.Verdict = health.Of(sightOf(x.sight))
 			d := x.diagnose()
 			if d.Well || len(d.Findings) != 1 || d.Findings[0].Check != c.check || !strings.Contains(d.Findings[0].What, c.want) || d.Findings[0].Do == "" {
 				t.Errorf("%+v", d.Findings)

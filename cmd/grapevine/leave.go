@@ -10,7 +10,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 type leaveVerb struct {
@@ -54,7 +54,7 @@ func (v *leaveVerb) Run(c *console) error {
 	if !v.NoWait {
 		ctx, cancel := context.WithTimeout(c.ctx, v.Timeout)
 		defer cancel()
-		w := departing{c: c, node: d.Node, clients: clientsOf(asked, members), names: verdict.NamesOf(members), grace: endedGrace}
+		w := departing{c: c, node: d.Node, clients: clientsOf(asked, members), names: health.NamesOf(members), grace: endedGrace}
 		if err := w.wait(ctx); err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ type departing struct {
 	c       *console
 	node    string
 	clients []*client.Client // the leaving node's first
-	names   verdict.Names
+	names   health.Names
 	grace   time.Duration // how long the others may take to learn that it has left
 	ended   time.Time     // when it first did not answer; zero while it does
 	said    string
@@ -211,7 +211,7 @@ func (d *departing) progress(h client.Health) string {
 	case "leaving":
 		text := fmt.Sprintf("leaving: the others copy %s", count(h.Partitions.Owned, "partition"))
 		for _, p := range h.Problems {
-			if strings.Contains(p.What, verdict.HoldsUp) {
+			if strings.Contains(p.What, health.HoldsUp) {
 				text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.here(d.names.Short(p.Do), operator{})
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 // peer returns a client of an API that reports a member in this state, or is down while
@@ -100,9 +100,9 @@ func TestALeavingNodeTellsWhoHoldsItUp(t *testing.T) {
 	t.Parallel()
 	h := client.Health{RingState: "leaving", Partitions: client.PartitionCounts{Owned: 183}, Problems: []client.HealthProblem{
 		{What: "disk is full", Do: "free some"},
-		{What: verdict.Down("node-b", "its copies are missing", verdict.HoldsUp), Do: "start it; or `grapevine forget node-b --secret-file FILE`"},
+		{What: health.Down("node-b", "its copies are missing", health.HoldsUp), Do: "start it; or `grapevine forget node-b --secret-file FILE`"},
 	}}
-	d := departing{c: &console{}, names: verdict.NamesOf([]client.Member{{ID: "node-b", Name: "web-2", Gossip: "10.0.0.2:7402"}})}
+	d := departing{c: &console{}, names: health.NamesOf([]client.Member{{ID: "node-b", Name: "web-2", Gossip: "10.0.0.2:7402"}})}
 	want := "leaving: the others copy 183 partitions\n" +
 		"- node web-2 (10.0.0.2:7402) is down: its copies are missing, and the node that leaves waits for it to take over a share\n" +
 		"  To do: start it; or `grapevine forget web-2 --secret-file FILE`"

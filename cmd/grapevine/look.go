@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 // look has the asked node gather the reports of all nodes over the links between them,
@@ -57,19 +57,19 @@ func lookAtEach(ctx context.Context, c *client.Client, wait time.Duration) (o cl
 			r = client.NodeReport{Error: a.err.Error()}
 		}
 		if r.Member = a.member; a.member.Self {
-			r.Sees = verdict.Contacts(members)
+			r.Sees = health.Contacts(members)
 		}
 		o.Nodes = append(o.Nodes, r)
 	}
-	o.Verdict = verdict.Of(sightOf(o))
+	o.Verdict = health.Of(sightOf(o))
 	return o, nil
 }
 
 // sightOf returns the input of the verdict, as far as an overview has it.
-func sightOf(o client.Overview) verdict.Sight {
-	s := verdict.Sight{Ring: o.Ring}
+func sightOf(o client.Overview) health.Sight {
+	s := health.Sight{Ring: o.Ring}
 	for _, r := range o.Nodes {
-		s.Nodes = append(s.Nodes, verdict.ViewOf(r))
+		s.Nodes = append(s.Nodes, health.ViewOf(r))
 	}
 	return s
 }
@@ -77,7 +77,7 @@ func sightOf(o client.Overview) verdict.Sight {
 // told returns a part of the report of each member of the ring.
 func told[T any](o client.Overview, part func(client.NodeReport) *T) (out []answer[T]) {
 	for _, r := range o.Nodes {
-		if !verdict.Counts(r.Member) && !r.Member.Self {
+		if !health.Counts(r.Member) && !r.Member.Self {
 			continue
 		}
 		a := answer[T]{member: r.Member}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/mirror"
+	"grapevine/node/export/sqlreplica"
 )
 
 type replicaVerb struct {
@@ -42,7 +42,7 @@ func (v *replicaVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	db, err := mirror.Open(c.ctx, v.To, v.Direct)
+	db, err := sqlreplica.Open(c.ctx, v.To, v.Direct)
 	if err != nil {
 		return ofDatabase(err)
 	}
@@ -61,7 +61,7 @@ func (v *replicaVerb) Run(c *console) error {
 		switch {
 		case err == nil:
 			return nil
-		case errors.As(err, new(mirror.Failure)):
+		case errors.As(err, new(sqlreplica.Failure)):
 			return ofDatabase(err)
 		case answered && p.RetryAfter == 0 && p.Status < http.StatusInternalServerError, // it would say the same again
 			!answered && len(nodes) == 1 && !say.begun: // it may be no node at all
@@ -106,7 +106,7 @@ func nodesBeside(ctx context.Context, api *client.Client) (others []*client.Clie
 }
 
 func ofDatabase(err error) error {
-	var f mirror.Failure
+	var f sqlreplica.Failure
 	if errors.As(err, &f) {
 		return &hinted{err, f.Do}
 	}
@@ -118,11 +118,11 @@ func ofDatabase(err error) error {
 type progressOfReplica struct {
 	c     *console
 	begun bool
-	said  mirror.Progress // what was said last, and when
+	said  sqlreplica.Progress // what was said last, and when
 	at    time.Time
 }
 
-func (p *progressOfReplica) told(now mirror.Progress) {
+func (p *progressOfReplica) told(now sqlreplica.Progress) {
 	if !p.begun {
 		p.begun, p.said.Behind, p.at = true, 1, time.Now()
 	}
@@ -131,7 +131,7 @@ func (p *progressOfReplica) told(now mirror.Progress) {
 	}
 }
 
-func (p *progressOfReplica) say(now mirror.Progress) {
+func (p *progressOfReplica) say(now sqlreplica.Progress) {
 	rate := float64(now.Rows-p.said.Rows) / time.Since(p.at).Seconds()
 	p.said, p.at = now, time.Now()
 	if p.c.json {

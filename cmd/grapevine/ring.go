@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 // ringVerbs show the ring and plan changes to it.
@@ -130,7 +130,7 @@ func printPlan(c *console, p client.Plan) {
 }
 
 // size formats a number of bytes.
-func size(bytes int64) string { return verdict.Size(bytes) }
+func size(bytes int64) string { return health.Size(bytes) }
 
 // lasting formats an estimated duration.
 func lasting(seconds float64) string {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 type statusVerb struct {
@@ -185,4 +185,4 @@ func uptime(seconds float64) string {
 	return time.Duration(seconds * float64(time.Second)).Round(time.Second).String()
 }
 
-func count(n int, noun string) string { return verdict.Count(n, noun) }
+func count(n int, noun string) string { return health.Count(n, noun) }

@@ -6,7 +6,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/client"
-	"grapevine/node/verdict"
+	"grapevine/node/ops/health"
 )
 
 type versionVerb struct{}
@@ -40,6 +40,6 @@ func (v *versionVerb) Run(c *console) error {
 	if c.json {
 		return c.encode(r)
 	}
-	fmt.Fprintf(c.out, "grapevine %s, built with %s\nformats: %s\n", r.Version, r.Go, verdict.Numbers(r.Formats))
+	fmt.Fprintf(c.out, "grapevine %s, built with %s\nformats: %s\n", r.Version, r.Go, health.Numbers(r.Formats))
 	return nil
 }

@@ -1,8 +1,8 @@
 package client
 
 import (
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"os"
 	"reflect"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // Flags returns the flags of all settings: a pointer to a struct with tags of kong, to be

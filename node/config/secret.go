@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // Secret is known to the nodes of a cluster and to nobody else. It prints as a row of

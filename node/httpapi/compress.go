@@ -13,7 +13,7 @@ import (
 
 	"github.com/klauspost/compress/gzhttp"
 
-	"grapevine/services/coherent"
+	"grapevine/services/platform/cache"
 )
 
 // Bounds of the compressed replies that are kept, and of the length of one before it is compressed.
@@ -27,7 +27,7 @@ const keptBytes, longestKept = 4 << 20, 256 << 10
 // Replies to POST, which may have secrets, are never compressed.
 type Compressor struct {
 	wrap func(http.Handler) http.HandlerFunc
-	kept *coherent.Cache[encoded]
+	kept *cache.Cache[encoded]
 	seed maphash.Seed
 	seen [4096]atomic.Uint64 // the hashes of recent bodies: most never come again
 }
@@ -41,13 +41,13 @@ type encoded struct {
 // NewCompressor returns a Compressor that has kept nothing.
 func NewCompressor() (*Compressor, error) {
 	wrap, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html"}), gzhttp.CompressionLevel(gzip.BestSpeed))
-	kept, other := coherent.New(keptBytes, func(key string, e encoded) uint32 { return uint32(len(key) + cap(e.body) + 128) })
+	kept, other := cache.New(keptBytes, func(key string, e encoded) uint32 { return uint32(len(key) + cap(e.body) + 128) })
 	return &Compressor{wrap: wrap, kept: kept, seed: maphash.MakeSeed()}, errors.Join(err, other)
 }
 
 // Caches returns its cache by name.
-func (c *Compressor) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"compressed": c.kept}
+func (c *Compressor) Caches() map[string]cache.Measured {
+	return map[string]cache.Measured{"compressed": c.kept}
 }
 
 func mayCompress(r *http.Request) bool {

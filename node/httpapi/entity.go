@@ -6,7 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"grapevine/node/console"
+	"grapevine/node/front/console"
 )
 
 // isTagged reports whether a reply gets an ETag: JSON that was asked for with GET. All of its

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/node/client"
-	"grapevine/node/trace"
+	"grapevine/node/ops/trace"
 	"grapevine/services/changes"
 	"grapevine/services/social"
 	"grapevine/store"

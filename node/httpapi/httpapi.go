@@ -23,8 +23,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/node/client"
-	"grapevine/node/console"
-	"grapevine/node/trace"
+	"grapevine/node/front/console"
+	"grapevine/node/ops/trace"
 	"grapevine/services/changes"
 )
 

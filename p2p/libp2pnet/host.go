@@ -15,7 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/p2p"
-	"grapevine/services/crew"
+	"grapevine/services/platform/workerpool"
 )
 
 // warnInterval is the minimum time between two warnings that peers can cause.
@@ -40,7 +40,7 @@ type Host struct {
 
 	ctx    context.Context // ends when Close is called
 	cancel context.CancelFunc
-	wg     *crew.Crew // all goroutines and running handlers; see enter
+	wg     *workerpool.Crew // all goroutines and running handlers; see enter
 
 	mu       sync.RWMutex
 	closed   bool
@@ -70,7 +70,7 @@ func New(ctx context.Context, cfg Config) (*Host, error) {
 		cfg:        cfg,
 		log:        cfg.Log,
 		metrics:    newMetrics(cfg.Metrics),
-		wg:         crew.New(),
+		wg:         workerpool.New(),
 		handlers:   map[string]p2p.Handler{},
 		remotes:    map[p2p.NodeID]*remote{},
 		inbound:    map[inboundKey]*inbound{},

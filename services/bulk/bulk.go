@@ -18,9 +18,9 @@ import (
 	"io"
 	"time"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/services/users"
 	"grapevine/store"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"grapevine/services/bulk"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

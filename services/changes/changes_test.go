@@ -13,8 +13,8 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/services/changes"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

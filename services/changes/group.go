@@ -14,7 +14,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

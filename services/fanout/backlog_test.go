@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/services/conversations"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

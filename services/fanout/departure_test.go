@@ -13,10 +13,10 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
-	"grapevine/services/files"
 	"grapevine/services/jobs"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -267,7 +267,7 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 			synctest.Wait()
 			for _, e := range w.entries(before) {
 				if e.Key.Family == schema.FamilyLooseFile {
-					continue // services/files removes it after a day
+					continue // services/platform/files removes it after a day
 				}
 				t.Errorf("%s, %v is left: %s", when, e.Key, schema.KindOf(e.Key.Family).Name)
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/fanout"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -6,9 +6,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/files"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"grapevine/crdt/hlc"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

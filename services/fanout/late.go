@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"grapevine/services/lists"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -9,7 +9,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -6,10 +6,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/files"
 	"grapevine/services/objects"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 )
 

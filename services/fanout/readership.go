@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"grapevine/crdt/hlc"
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -24,15 +24,15 @@ const readershipBytes = 4 << 20
 type readerships struct {
 	rows    store.Rows
 	current func(context.Context, store.Slot) bool
-	cache   *coherent.Cache[readership]
+	cache   *cache.Cache[readership]
 }
 
 func newReaderships(cfg Config) *readerships {
-	cache, err := coherent.New(readershipBytes, func(_ string, r readership) uint32 { return uint32(192 + 80*len(r.followers)) })
+	c, err := cache.New(readershipBytes, func(_ string, r readership) uint32 { return uint32(192 + 80*len(r.followers)) })
 	if err != nil {
 		panic(err) // the bound is in range
 	}
-	return &readerships{cfg.Rows, cfg.Current, cache}
+	return &readerships{cfg.Rows, cfg.Current, c}
 }
 
 func (rs *readerships) of(ctx context.Context, author string) (readership, error) {
@@ -76,6 +76,6 @@ func (w *Worker) Invalidate(keys []store.Key) {
 }
 
 // Caches returns the worker's caches by their names in the metrics.
-func (w *Worker) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"followers": w.readerships.cache}
+func (w *Worker) Caches() map[string]cache.Measured {
+	return map[string]cache.Measured{"followers": w.readerships.cache}
 }

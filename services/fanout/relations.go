@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

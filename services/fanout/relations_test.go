@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -16,8 +16,8 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/fanout"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -11,9 +11,9 @@ import (
 
 	"grapevine/services/fanout"
 	"grapevine/services/graph"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
 	"grapevine/services/users"

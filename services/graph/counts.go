@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -43,7 +43,7 @@ const (
 // Counts returns the numbers of followers, accounts followed and friends of a user.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
 	slot := schema.User(user).Slot
-	version := coherent.Version(ctx, s.loans, slot, countedFamilies...)
+	version := cache.Version(ctx, s.loans, slot, countedFamilies...)
 	current := version != 0 || s.current(ctx, slot)
 	if c, ok := s.counts.Get(user); ok && (c.cheap() && current && c.version == version || !c.cheap() && s.now().Sub(c.at) < costLife) {
 		return c.RelationCounts, nil

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -58,9 +58,9 @@ type Service struct {
 	now      func() time.Time
 	current  func(context.Context, store.Slot) bool
 	loans    store.Loans // may be nil
-	barred   *coherent.Cache[barred]
-	followed *coherent.Cache[followed]
-	counts   *coherent.Cache[counted]
+	barred   *cache.Cache[barred]
+	followed *cache.Cache[followed]
+	counts   *cache.Cache[counted]
 }
 
 const defaultCache = 8 << 20
@@ -76,15 +76,15 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	hidden, err := coherent.New(cfg.CacheBytes, weighBarred)
+	hidden, err := cache.New(cfg.CacheBytes, weighBarred)
 	if err != nil {
 		return nil, fmt.Errorf("make cache of blocks: %w", err)
 	}
-	follows, err := coherent.New(cfg.CacheBytes, weighFollowed)
+	follows, err := cache.New(cfg.CacheBytes, weighFollowed)
 	if err != nil {
 		return nil, fmt.Errorf("make cache of follows: %w", err)
 	}
-	counts, err := coherent.New(cfg.CacheBytes, weighCounted)
+	counts, err := cache.New(cfg.CacheBytes, weighCounted)
 	if err != nil {
 		return nil, fmt.Errorf("make cache of counts: %w", err)
 	}
@@ -241,6 +241,6 @@ func (s *Service) pair(ctx context.Context, who social.Identity, ref, other, fie
 }
 
 // Caches returns the service's caches by their names in metrics.
-func (s *Service) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"blocks": s.barred, "follows": s.followed, "relation_counts": s.counts}
+func (s *Service) Caches() map[string]cache.Measured {
+	return map[string]cache.Measured{"blocks": s.barred, "follows": s.followed, "relation_counts": s.counts}
 }

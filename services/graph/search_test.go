@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

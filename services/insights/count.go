@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 	"grapevine/store"

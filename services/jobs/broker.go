@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/changefeed"
-	"grapevine/services/schema"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -50,7 +50,7 @@ type Broker struct {
 	metrics *metrics
 	work    sync.WaitGroup // returns and sweeps under way, which Run waits for
 	nudged  chan struct{}  // there is something for the loop to do
-	log     *changefeed.Reader
+	log     *logtail.Reader
 	swept   time.Time
 
 	mu       sync.Mutex
@@ -81,7 +81,7 @@ func NewBroker(cfg BrokerConfig) *Broker {
 		leases: newAgenda(), plans: newAgenda(), doors: newAgenda(), rosters: map[string]*roster{},
 	}
 	b.metrics = newMetrics(cfg.Metrics, b)
-	b.log = changefeed.New(changefeed.Config{
+	b.log = logtail.New(logtail.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the job server", Logger: cfg.Logger,
 		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule},
 		Chunk:    readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.nudged,
@@ -249,10 +249,10 @@ func (b *Broker) due(ctx context.Context) time.Duration {
 	if err != nil {
 		b.cfg.Logger.Debug("places of jobs are read later", "err", err)
 		b.doubt(doubts...)
-		return changefeed.Beat
+		return logtail.Beat
 	}
 	now := b.cfg.Now()
-	wait := changefeed.Beat
+	wait := logtail.Beat
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.followed = b.log.After()

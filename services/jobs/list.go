@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"grapevine/services/changefeed"
-	"grapevine/services/schema"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -79,7 +79,7 @@ func (b *Broker) await(ctx context.Context, name string) string {
 				b.mu.Unlock()
 				return schema.Account(first.row)
 			}
-			due = time.After(min(first.at.Sub(now), changefeed.Beat)) // the clock may be set
+			due = time.After(min(first.at.Sub(now), logtail.Beat)) // the clock may be set
 		}
 		b.mu.Unlock()
 		select {

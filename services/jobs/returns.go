@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"grapevine/services/changefeed"
-	"grapevine/services/schema"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -37,7 +37,7 @@ func (b *Broker) startDue(ctx context.Context, a *agenda, now time.Time, do func
 		b.errands++
 		b.work.Go(func() { b.run(ctx, row, do) })
 	}
-	return changefeed.Beat
+	return logtail.Beat
 }
 
 // run sees to a row that is due, and has it read again.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/adhocore/gronx"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"grapevine/services/jobs"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

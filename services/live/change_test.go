@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/services/live"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

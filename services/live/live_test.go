@@ -19,8 +19,8 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/services/live"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 )
 
 const (

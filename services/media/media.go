@@ -1,7 +1,7 @@
 // Package media takes the pictures, videos and sounds of posts and profiles, and opens them
 // for whoever has their URL.
 //
-// Each is a file of services/files whose row says what it is. A picture and its preview are one
+// Each is a file of services/platform/files whose row says what it is. A picture and its preview are one
 // file, so they stay and go together. A file that no post or profile has goes after a day.
 package media
 
@@ -13,9 +13,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"grapevine/services/files"
-	"grapevine/services/pictures"
-	"grapevine/services/schema"
+	"grapevine/services/media/pictures"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

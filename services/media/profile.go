@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"io"
 
-	"grapevine/services/files"
-	"grapevine/services/recordings"
+	"grapevine/services/media/recordings"
+	"grapevine/services/platform/files"
 	"grapevine/services/social"
 	"grapevine/store"
 )

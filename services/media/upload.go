@@ -12,8 +12,8 @@ import (
 
 	"github.com/gabriel-vasile/mimetype"
 
-	"grapevine/services/pictures"
-	"grapevine/services/schema"
+	"grapevine/services/media/pictures"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

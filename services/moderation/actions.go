@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

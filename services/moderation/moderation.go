@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/policy"
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"

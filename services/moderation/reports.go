@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"strings"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

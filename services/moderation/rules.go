@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/policy"
-	"grapevine/services/schema"
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

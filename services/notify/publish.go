@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

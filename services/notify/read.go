@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

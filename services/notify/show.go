@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

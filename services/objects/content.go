@@ -10,8 +10,8 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/services/files"
-	"grapevine/services/schema"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

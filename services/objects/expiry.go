@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -1,6 +1,6 @@
 // Package objects is an object store: buckets of accounts, with objects in them that refer to
 // files. All of an account's lies in its slot, so that an object changes in one write with the
-// files that it had and has, and a list is one ordered scan. node/s3 serves it.
+// files that it had and has, and a list is one ordered scan. node/front/s3 serves it.
 package objects
 
 import (
@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/files"
-	"grapevine/services/schema"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/files"
 	"grapevine/services/objects"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

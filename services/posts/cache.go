@@ -3,8 +3,8 @@ package posts
 import (
 	"encoding/json"
 
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -51,6 +51,6 @@ func (s *Service) Invalidate(keys []store.Key) {
 }
 
 // Caches returns the service's caches by their names in metrics.
-func (s *Service) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results, "encoded_pages": s.pages}
+func (s *Service) Caches() map[string]cache.Measured {
+	return map[string]cache.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results, "encoded_pages": s.pages}
 }

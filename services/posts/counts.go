@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -81,7 +81,7 @@ func (s *Service) unchanged(ctx context.Context, slot store.Slot, c counted) boo
 	if c.version == 0 {
 		return s.current(ctx, slot)
 	}
-	return c.version == coherent.Version(ctx, s.loans, slot, countedKinds[:]...)
+	return c.version == cache.Version(ctx, s.loans, slot, countedKinds[:]...)
 }
 
 // count computes and caches the counts of the posts at the indexes in wanted.
@@ -90,7 +90,7 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 	ranges := make([]store.Range, 0, len(countedKinds)*len(wanted))
 	for n, i := range wanted {
 		id := posts[i].post.ID
-		drops[n], versions[n] = s.tallies.Drops(id), coherent.Version(ctx, s.loans, posts[i].slot, countedKinds[:]...)
+		drops[n], versions[n] = s.tallies.Drops(id), cache.Version(ctx, s.loans, posts[i].slot, countedKinds[:]...)
 		for _, family := range countedKinds {
 			ranges = append(ranges, schema.Of(family, id, "", false, social.MaxCount))
 		}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

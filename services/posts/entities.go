@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/posts"
 	"grapevine/services/social"
-	"grapevine/services/text"
 )
 
 // newNames returns a service, and the names of its accounts, which may change.

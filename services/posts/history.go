@@ -8,7 +8,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/hlc"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

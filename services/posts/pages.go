@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 

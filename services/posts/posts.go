@@ -12,8 +12,8 @@ import (
 	"fmt"
 	"time"
 
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -61,12 +61,12 @@ type Service struct {
 	relations Relations
 	current   func(context.Context, store.Slot) bool
 	loans     store.Loans // may be nil
-	cache     *coherent.Cache[*view]
-	tallies   *coherent.Cache[counted]
-	marksOf   *coherent.Cache[marked]
-	known     *coherent.Cache[account]
-	results   *coherent.Cache[result]
-	pages     *coherent.Cache[page]
+	cache     *cache.Cache[*view]
+	tallies   *cache.Cache[counted]
+	marksOf   *cache.Cache[marked]
+	known     *cache.Cache[account]
+	results   *cache.Cache[result]
+	pages     *cache.Cache[page]
 	clock     *clock
 }
 
@@ -85,12 +85,12 @@ func New(cfg Config) (*Service, error) {
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, current: cfg.Current, loans: cfg.Loans, clock: new(clock)}
 	var errs [6]error
-	s.cache, errs[0] = coherent.New(cfg.CacheBytes, weigh)
-	s.tallies, errs[1] = coherent.New(cfg.CacheBytes/4, weighCount)
-	s.marksOf, errs[2] = coherent.New(cfg.CacheBytes/4, weighMarked)
-	s.known, errs[3] = coherent.New(cfg.CacheBytes/8, weighAccount)
-	s.results, errs[4] = coherent.New(cfg.CacheBytes/8, weighResult)
-	s.pages, errs[5] = coherent.New(cfg.CacheBytes/4, weighPage)
+	s.cache, errs[0] = cache.New(cfg.CacheBytes, weigh)
+	s.tallies, errs[1] = cache.New(cfg.CacheBytes/4, weighCount)
+	s.marksOf, errs[2] = cache.New(cfg.CacheBytes/4, weighMarked)
+	s.known, errs[3] = cache.New(cfg.CacheBytes/8, weighAccount)
+	s.results, errs[4] = cache.New(cfg.CacheBytes/8, weighResult)
+	s.pages, errs[5] = cache.New(cfg.CacheBytes/4, weighPage)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("make caches of posts: %w", err)
 	}

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

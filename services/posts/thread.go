@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

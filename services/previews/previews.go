@@ -12,8 +12,8 @@ import (
 
 	"github.com/maypok86/otter/v2"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/changefeed"
+	"grapevine/services/platform/logtail"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -44,7 +44,7 @@ type IndexerConfig struct {
 // Indexer maintains this node's index of the partitions that it serves.
 type Indexer struct {
 	cfg    IndexerConfig
-	log    *changefeed.Reader
+	log    *logtail.Reader
 	turns  chan struct{} // limits concurrent searches
 	kicked chan struct{} // signals that the index is damaged
 	broken atomic.Bool
@@ -93,7 +93,7 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 	}
 	x.taken.Store(unbegun)
 	measureIndex(cfg.Metrics, x.lag, x.documents)
-	x.log = changefeed.New(changefeed.Config{
+	x.log = logtail.New(logtail.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the search index", Logger: cfg.Logger,
 		Ready:  func(context.Context) error { return x.seen(x.ready()) },
 		Take:   func(ctx context.Context, cs []store.Change) error { return x.seen(x.take(ctx, cs)) },

@@ -8,8 +8,8 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"grapevine/services/scatter"
-	"grapevine/services/schema"
+	"grapevine/services/platform/scatter"
+	"grapevine/services/platform/schema"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -15,11 +15,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
 	"grapevine/services/search"
 	"grapevine/services/search/text"
-	"grapevine/services/servicetest"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/scatter"
+	"grapevine/services/platform/scatter"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/search/text"
 	"grapevine/services/social"
 	"grapevine/store"

@@ -10,7 +10,7 @@ import (
 	"github.com/oklog/ulid/v2"
 	"github.com/zeebo/xxh3"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // Ids are 26-character ULIDs: they sort by time, and the random part begins with

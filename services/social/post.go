@@ -3,7 +3,7 @@ package social
 import (
 	"time"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // Visibility says who may see a post.

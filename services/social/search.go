@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"time"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // SearchType is the kind of thing that a search looks for.

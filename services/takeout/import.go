@@ -12,8 +12,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 )
 
 // Import reads an export, or a list of accounts as CSV, from r into who's account, which ref

@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/files"
 	"grapevine/services/graph"
 	"grapevine/services/lists"
 	"grapevine/services/media"
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/posts"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
 	"grapevine/services/users"
@@ -230,7 +230,7 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 }
 
 // TestAnImportTakesWhatIsDeclared compares the rows of an account that took an archive of
-// everything with the table of services/schema.
+// everything with the table of services/platform/schema.
 func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)

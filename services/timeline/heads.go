@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -63,19 +63,19 @@ func weighAuthors(key string, authors []string) uint32 {
 
 // caches hold the newest entries of home timelines, and what is merged into them.
 type caches struct {
-	homes   *coherent.Cache[head]       // by reader
-	merged  *coherent.Cache[[]string]   // authors merged into a home, by reader
-	authors *coherent.Cache[authorHead] // newest posts, by author
+	homes   *cache.Cache[head]       // by reader
+	merged  *cache.Cache[[]string]   // authors merged into a home, by reader
+	authors *cache.Cache[authorHead] // newest posts, by author
 }
 
 func newCaches(bytes uint64) (c caches, err error) {
-	if c.homes, err = coherent.New(bytes, weigh); err != nil {
+	if c.homes, err = cache.New(bytes, weigh); err != nil {
 		return c, err
 	}
-	if c.merged, err = coherent.New(bytes/4, weighAuthors); err != nil {
+	if c.merged, err = cache.New(bytes/4, weighAuthors); err != nil {
 		return c, err
 	}
-	c.authors, err = coherent.New(bytes, func(key string, h authorHead) uint32 { return weigh(key, h.head) })
+	c.authors, err = cache.New(bytes, func(key string, h authorHead) uint32 { return weigh(key, h.head) })
 	return c, err
 }
 

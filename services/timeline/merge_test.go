@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
 	"grapevine/store"

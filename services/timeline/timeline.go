@@ -14,10 +14,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 
@@ -177,6 +177,6 @@ func (s *Service) page(ctx context.Context, viewer social.Identity, f social.Pos
 }
 
 // Caches returns the service's caches by their names in the metrics.
-func (s *Service) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"home_pages": s.caches.homes, "merged_authors": s.caches.merged, "author_pages": s.caches.authors}
+func (s *Service) Caches() map[string]cache.Measured {
+	return map[string]cache.Measured{"home_pages": s.caches.homes, "merged_authors": s.caches.merged, "author_pages": s.caches.authors}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"grapevine/services/scatter"
+	"grapevine/services/platform/scatter"
 	"grapevine/services/social"
 	"grapevine/store"
 )

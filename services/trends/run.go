@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/changefeed"
-	"grapevine/services/schema"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -21,7 +21,7 @@ const (
 // Run counts until ctx ends. Posts changed before the cursor are read with their
 // partitions.
 func (c *Counter) Run(ctx context.Context) {
-	changefeed.New(changefeed.Config{
+	logtail.New(logtail.Config{
 		Log: c.cfg.Log, Consumer: consumer, Name: "the count of trends", Logger: c.cfg.Logger,
 		Chunk: readChunk, Take: c.take, Tend: c.tend, Gather: pause, Idle: idleFactor,
 	}).Run(ctx)

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/trends"
 	"grapevine/store"

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/crypto/argon2"
 	"golang.org/x/text/unicode/norm"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 )
 
 // Cost is the work of one Argon2id hash.

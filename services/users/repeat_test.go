@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -9,9 +9,9 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 	"grapevine/store"
 )
 

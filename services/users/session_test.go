@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"

@@ -14,8 +14,8 @@ import (
 	"github.com/maypok86/otter/v2/stats"
 
 	"grapevine/crdt"
-	"grapevine/services/coherent"
-	"grapevine/services/schema"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -131,7 +131,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	current := s.current(ctx, t.slot)
 	changes := s.tokens.count(t.slot).Load()
 	if !current {
-		version := coherent.Version(ctx, s.loans, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
+		version := cache.Version(ctx, s.loans, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
 		current, changes = version != 0, changes+version
 	}
 	if current && t.goodAt.Load() == changes+1 {
@@ -208,14 +208,14 @@ func (s *Service) confirmed(ctx context.Context, g social.Identity, keys []store
 const openedBytes = 512
 
 // Caches returns the service's caches by their names in the metrics.
-func (s *Service) Caches() map[string]coherent.Measured {
-	return map[string]coherent.Measured{"tokens": s.tokens}
+func (s *Service) Caches() map[string]cache.Measured {
+	return map[string]cache.Measured{"tokens": s.tokens}
 }
 
-// Figures implements coherent.Measured.
-func (c *tokenCache) Figures() coherent.Figures {
+// Figures implements cache.Measured.
+func (c *tokenCache) Figures() cache.Figures {
 	s, entries := c.opened.Stats(), c.opened.EstimatedSize()
-	return coherent.Figures{
+	return cache.Figures{
 		Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions,
 		Entries: entries, Bytes: uint64(entries) * openedBytes,
 	}

@@ -26,7 +26,7 @@ import (
 	"aidanwoods.dev/go-paseto"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"grapevine/crdt"
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/store"

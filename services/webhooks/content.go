@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 )
 

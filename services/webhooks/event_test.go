@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 	"grapevine/store"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/services/changefeed"
-	"grapevine/services/schema"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -131,7 +131,7 @@ func (s *schedule) drop(p store.Partition) {
 // next starts the attempt of a due delivery, if there is one and the limits allow it.
 // Otherwise it returns how long to wait before the next call.
 func (s *schedule) next(now time.Time) (q *queue, d delivery, wait time.Duration) {
-	wait = changefeed.Beat
+	wait = logtail.Beat
 	if s.active >= s.limits.Sends {
 		return nil, d, wait
 	}

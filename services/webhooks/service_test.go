@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 )
 
 // Signatures are those of the Standard Webhooks specification, version 1

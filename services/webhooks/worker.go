@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/changefeed"
-	"grapevine/services/schema"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
 
@@ -128,7 +128,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 // changed before the cursor are read with their partitions.
 func (w *Worker) Run(ctx context.Context) {
 	defer w.sends.Wait()
-	changefeed.New(changefeed.Config{
+	logtail.New(logtail.Config{
 		Log: w.cfg.Log, Consumer: consumer, Name: "the delivery of webhooks", Logger: w.cfg.Logger,
 		Families: []store.Family{schema.FamilyWebhook, schema.FamilyWebhookDelivery},
 		Chunk:    readChunk, Take: w.takeUp, Tend: w.tend, Due: w.startDue, Wake: w.nudged,

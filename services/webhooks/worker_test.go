@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 	"grapevine/store"

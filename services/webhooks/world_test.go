@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/schema"
-	"grapevine/services/servicetest"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 	"grapevine/store"

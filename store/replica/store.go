@@ -15,7 +15,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
-	"grapevine/services/crew"
+	"grapevine/services/platform/workerpool"
 	"grapevine/store"
 	"grapevine/store/ring"
 )
@@ -141,7 +141,7 @@ type Store struct {
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	done   *crew.Crew
+	done   *workerpool.Crew
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and
@@ -154,7 +154,7 @@ func Open(cfg Config) (*Store, error) {
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
 		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
-		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})}, done: crew.New(),
+		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})}, done: workerpool.New(),
 		lender: newLender(), borrower: newBorrower(),
 	}
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}

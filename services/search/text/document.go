@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // The fields of documents.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // snippet bounds the characters of a highlight.

@@ -18,7 +18,7 @@ import (
 	"github.com/blevesearch/snowballstem/spanish"
 	"github.com/blevesearch/snowballstem/swedish"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // language is a language with a stemmer.

@@ -5,8 +5,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
-	"grapevine/services/text"
 )
 
 // Query is a parsed query for posts or users. It is safe for concurrent use.

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"grapevine/services/text"
+	"grapevine/services/platform/text"
 )
 
 // maxWord bounds the length of a word, in characters; the rest is ignored.

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 func TestTheLeanConnectionReadsPlainAndChunkedAnswersAndDialsAnew(t *testing.T) {

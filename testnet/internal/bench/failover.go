@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 // Times of the failover measurement.

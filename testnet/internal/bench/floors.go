@@ -17,7 +17,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/services/social"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 const (

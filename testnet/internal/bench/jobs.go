@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/peers"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/peers"
 )
 

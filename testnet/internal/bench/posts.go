@@ -17,7 +17,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 // posting is a series of posts, and what they cost. A round lasts until the nodes are calm

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/load"
 )
 

@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 // Line is one measurement.

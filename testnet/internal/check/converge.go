@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 // views holds each node's partitions, by node id.

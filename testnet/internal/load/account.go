@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 // Account is a user and the token to act as that user.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/services/social"
 	"grapevine/services/users"
 	"grapevine/testnet/internal/dataset"

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/dataset"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/services/social"
 	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/load"

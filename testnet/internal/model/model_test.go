@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"grapevine/node/config"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/model"
 	"grapevine/testnet/internal/nodetest"
 )

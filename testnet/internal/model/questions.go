@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/services/social"
 )
 

@@ -15,7 +15,7 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/services/users"

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/services/social"
 )
 

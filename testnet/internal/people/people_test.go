@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 )
 
 // testCrowd is a crowd with one person, and nodes that give predefined answers.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"grapevine/node"
-	"grapevine/services/files"
+	"grapevine/services/platform/files"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -13,7 +13,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/services/objects"
-	"grapevine/services/schema"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
 	"grapevine/testnet/internal/people"
 )

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/people"
 )
 

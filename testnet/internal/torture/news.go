@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/services/social"
 	"grapevine/testnet/internal/load"
 	"grapevine/testnet/internal/people"

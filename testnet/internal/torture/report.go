@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/people"
 	"grapevine/testnet/internal/torture/lab"
 )

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/client"
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/check"
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/people"

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"grapevine/node/loadgen"
+	"grapevine/node/ops/loadgen"
 	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/people"
 	"grapevine/testnet/internal/torture/lab"

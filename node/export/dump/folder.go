@@ -1,0 +1,171 @@
+package dump
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"grapevine/node/export/tables"
+)
+
+// Plan says what is in a folder.
+type Plan struct {
+	Cluster    string    `json:"cluster"`
+	Partitions int       `json:"partitions"`
+	Format     string    `json:"format"`
+	Since      time.Time `json:"since,omitzero"`
+	Direct     bool      `json:"direct,omitempty"`
+}
+
+// notes is where a folder notes what it has. Programs for analysis pass over names like this.
+const notes = "_export"
+
+// unfinished is the pattern of the names of files that are being written.
+const unfinished = ".part-*"
+
+// ErrOther is returned for a folder that has another export.
+var ErrOther = errors.New("the folder has another export")
+
+// Folder has a folder for each table, with a file for each partition that has rows of it. A file
+// has its name only when it is whole, so that an export can be continued.
+type Folder struct {
+	dir  string
+	plan Plan
+}
+
+// Open makes a folder, or opens one with the same plan.
+func Open(dir string, plan Plan) (*Folder, error) {
+	f := &Folder{dir, plan}
+	want, err := json.Marshal(plan)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tables.All() {
+		table := filepath.Join(dir, t.Name)
+		if err := os.MkdirAll(table, 0o750); err != nil {
+			return nil, err
+		}
+		broken, err := fs.Glob(os.DirFS(table), unfinished)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range broken { // of an export that was killed
+			if err := os.Remove(filepath.Join(table, name)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := os.MkdirAll(filepath.Join(dir, notes), 0o750); err != nil {
+		return nil, err
+	}
+	file := filepath.Join(dir, notes, "plan.json")
+	had, err := os.ReadFile(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return f, os.WriteFile(file, want, 0o600)
+	case err != nil:
+		return nil, err
+	case string(had) != string(want):
+		return nil, fmt.Errorf("%w: %s", ErrOther, had)
+	}
+	return f, nil
+}
+
+func (f *Folder) note(partition int) string {
+	return filepath.Join(f.dir, notes, fmt.Sprintf("%05d", partition))
+}
+
+// Has reports whether a partition is in the folder.
+func (f *Folder) Has(partition int) bool {
+	_, err := os.Stat(f.note(partition))
+	return err == nil
+}
+
+// Part is a partition that is being written. It must be closed.
+type Part struct {
+	folder *Folder
+	id     int
+	files  map[*tables.Table]*part
+	rows   int
+}
+
+type part struct {
+	Writer
+	file *os.File
+}
+
+// Part begins to write a partition.
+func (f *Folder) Part(partition int) *Part {
+	return &Part{folder: f, id: partition, files: map[*tables.Table]*part{}}
+}
+
+func (p *Part) name(t *tables.Table) string {
+	return filepath.Join(p.folder.dir, t.Name, fmt.Sprintf("part-%05d.%s", p.id, p.folder.plan.Format))
+}
+
+// Add writes the rows of an object of the change feed.
+func (p *Part) Add(kind string, object json.RawMessage) error {
+	rows, err := tables.Rows(kind, object)
+	if err != nil {
+		return err
+	}
+	for _, r := range rows {
+		w, err := p.writer(r.Table)
+		if err != nil {
+			return err
+		}
+		if err := w.Write(r.Values); err != nil {
+			return fmt.Errorf("write %s: %w", r.Table.Name, err)
+		}
+		p.rows++
+	}
+	return nil
+}
+
+func (p *Part) writer(t *tables.Table) (*part, error) {
+	if w := p.files[t]; w != nil {
+		return w, nil
+	}
+	file, err := os.CreateTemp(filepath.Join(p.folder.dir, t.Name), unfinished)
+	if err != nil {
+		return nil, err
+	}
+	p.files[t] = &part{New(file, p.folder.plan.Format, t), file}
+	return p.files[t], nil
+}
+
+// Commit gives the files their names, and returns how many rows they have. Of the first partition
+// there is a file of each table, so that programs know the columns of tables without rows.
+func (p *Part) Commit() (rows int, err error) {
+	for _, t := range tables.All() {
+		if p.files[t] == nil && p.id > 0 {
+			if err := os.Remove(p.name(t)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return 0, err // an attempt that broke off has left it
+			}
+			continue
+		}
+		w, err := p.writer(t)
+		if err != nil {
+			return 0, err
+		}
+		if err := errors.Join(w.Writer.Close(), w.file.Sync()); err != nil {
+			return 0, fmt.Errorf("write %s: %w", t.Name, err)
+		}
+		if err := os.Rename(w.file.Name(), p.name(t)); err != nil {
+			return 0, err
+		}
+	}
+	return p.rows, os.WriteFile(p.folder.note(p.id), nil, 0o600)
+}
+
+// Close removes what was not committed.
+func (p *Part) Close() {
+	for _, w := range p.files {
+		_ = w.file.Close()
+		_ = os.Remove(w.file.Name()) // it is there no more if it has its name
+	}
+}

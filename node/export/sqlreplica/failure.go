@@ -1,0 +1,91 @@
+package sqlreplica
+
+import (
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	driver "modernc.org/sqlite"
+	codes "modernc.org/sqlite/lib"
+)
+
+// ErrShared is returned if another program writes to the tables at the same time.
+var ErrShared = errors.New("another program has changed the tables meanwhile")
+
+// ErrForeign is returned if a table is there that no mirror has made.
+var ErrForeign = errors.New("the database has a table of another program")
+
+// Failure is an error of the database, not of the feed.
+type Failure struct {
+	error
+	Do string // what its operator can do about it
+}
+
+// Unwrap returns the cause.
+func (f Failure) Unwrap() error { return f.error }
+
+const howToName = "write it as sqlite:grapevine.db or postgres://USER@HOST/DATABASE"
+
+const goesOn = "; then start this again: it goes on where it was"
+
+// failure returns an error of a database with advice.
+func failure(err error) Failure {
+	var known Failure
+	if errors.As(err, &known) {
+		return known
+	}
+	do := "see what the database says of it" + goesOn
+	var lite *driver.Error
+	var server *pgconn.PgError
+	switch {
+	case errors.Is(err, ErrShared):
+		do = "end the other grapevine replica, or give this one a database of its own"
+	case errors.Is(err, ErrForeign):
+		do = "name a database that is empty, or a file that is not there yet"
+	case errors.As(err, &lite):
+		do = adviceOfSQLite(lite.Code(), do)
+	case errors.As(err, &server):
+		do = adviceOfPostgres(server.Code, do)
+	case errors.As(err, new(*pgconn.ParseConfigError)):
+		do = howToName
+	case errors.As(err, new(net.Error)), errors.As(err, new(*pgconn.ConnectError)):
+		do = "check that PostgreSQL runs there and takes connections" + goesOn
+	}
+	return Failure{err, do}
+}
+
+const noRoom = "make room on its disk" + goesOn
+
+// adviceOfSQLite returns what to do about a code of SQLite, whose lower byte is its kind.
+func adviceOfSQLite(code int, otherwise string) string {
+	switch code & 0xff {
+	case codes.SQLITE_FULL, codes.SQLITE_IOERR:
+		return noRoom
+	case codes.SQLITE_NOTADB:
+		return "name a file of SQLite, or one that is not there yet"
+	case codes.SQLITE_CANTOPEN, codes.SQLITE_READONLY, codes.SQLITE_PERM:
+		return "name a file in a directory that is there, and in which you may write"
+	case codes.SQLITE_BUSY, codes.SQLITE_LOCKED:
+		return "end the program that writes to the file" + goesOn
+	}
+	return otherwise
+}
+
+// adviceOfPostgres returns what to do about a code of PostgreSQL.
+func adviceOfPostgres(code, otherwise string) string {
+	switch code {
+	case "53100":
+		return noRoom
+	case "28P01", "28000":
+		return "set PGPASSWORD, or write the password to ~/.pgpass"
+	case "3D000":
+		return "create the database first, for example with `createdb`"
+	case "42501":
+		return "let this user create tables: GRANT CREATE ON SCHEMA public TO …"
+	}
+	return otherwise
+}
+
+// foreign returns the error for a table of another program.
+func foreign(table string) error { return fmt.Errorf("%w: %s", ErrForeign, table) }

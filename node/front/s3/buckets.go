@@ -1,0 +1,335 @@
+package s3
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/gofiber/fiber/v3"
+	"github.com/valyala/fasthttp"
+	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/controllers"
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
+
+	"grapevine/services/objects"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// ListBuckets implements backend.Backend.
+func (g *Gateway) ListBuckets(_ context.Context, in s3response.ListBucketsInput) (s3response.ListAllMyBucketsResult, error) {
+	out := s3response.ListAllMyBucketsResult{Owner: s3response.CanonicalUser{ID: in.Owner}, Prefix: in.Prefix}
+	ctx, cancel := g.begin()
+	defer cancel()
+	all, err := g.cfg.Objects.Buckets(ctx, in.Owner)
+	if err != nil {
+		return out, g.answer(err, "", "")
+	}
+	slices.SortFunc(all, func(a, b social.Bucket) int { return strings.Compare(a.Name, b.Name) })
+	for _, b := range all {
+		if !strings.HasPrefix(b.Name, in.Prefix) || b.Name <= in.ContinuationToken {
+			continue
+		}
+		if in.MaxBuckets > 0 && len(out.Buckets.Bucket) == int(in.MaxBuckets) {
+			out.ContinuationToken = out.Buckets.Bucket[len(out.Buckets.Bucket)-1].Name
+			break
+		}
+		out.Buckets.Bucket = append(out.Buckets.Bucket, s3response.ListAllMyBucketsEntry{Name: b.Name, CreationDate: b.CreatedAt})
+	}
+	return out, nil
+}
+
+// CreateBucket implements backend.Backend.
+func (g *Gateway) CreateBucket(request context.Context, in *s3.CreateBucketInput, _ []byte) error {
+	account, ok := request.Value(string(utils.ContextKeyBucketOwner)).(auth.Account)
+	if !ok || account.Access == "" {
+		return s3err.GetAPIError(s3err.ErrAccessDenied)
+	}
+	if in.ObjectLockEnabledForBucket != nil && *in.ObjectLockEnabledForBucket {
+		return s3err.GetAPIError(s3err.ErrNotImplemented)
+	}
+	if !utils.IsValidBucketName(*in.Bucket) || len(*in.Bucket) > social.MaxBucketName {
+		return s3err.GetBucketErr(s3err.ErrInvalidBucketName, *in.Bucket)
+	}
+	var tags map[string]string
+	if in.CreateBucketConfiguration != nil && len(in.CreateBucketConfiguration.Tags) > 0 {
+		var err error
+		if tags, err = backend.ParseCreateBucketTags(in.CreateBucketConfiguration.Tags); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := g.begin()
+	defer cancel()
+	return g.answer(g.cfg.Objects.CreateBucket(ctx, account.Access, *in.Bucket, tags), *in.Bucket, "")
+}
+
+// HeadBucket implements backend.Backend.
+func (g *Gateway) HeadBucket(request context.Context, in *s3.HeadBucketInput) (*s3.HeadBucketOutput, error) {
+	_, err := g.bucket(request, *in.Bucket)
+	return &s3.HeadBucketOutput{}, err
+}
+
+// DeleteBucket implements backend.Backend.
+func (g *Gateway) DeleteBucket(request context.Context, name string) error {
+	b, err := g.bucket(request, name)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := g.begin()
+	defer cancel()
+	return g.answer(g.cfg.Objects.DeleteBucket(ctx, b), name, "")
+}
+
+// set changes a part of a bucket; an empty value takes it away.
+func (g *Gateway) set(request context.Context, name string, field uint8, value []byte) error {
+	b, err := g.bucket(request, name)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := g.begin()
+	defer cancel()
+	return g.answer(g.cfg.Objects.SetBucket(ctx, b, field, value), name, "")
+}
+
+// GetBucketPolicy implements backend.Backend.
+func (g *Gateway) GetBucketPolicy(request context.Context, name string) ([]byte, error) {
+	b, err := g.bucket(request, name)
+	if err == nil && b.Policy == nil {
+		err = s3err.GetAPIError(s3err.ErrNoSuchBucketPolicy)
+	}
+	return b.Policy, err
+}
+
+// PutBucketPolicy implements backend.Backend.
+func (g *Gateway) PutBucketPolicy(request context.Context, name string, policy []byte) error {
+	return g.set(request, name, schema.FieldBucketPolicy, policy)
+}
+
+// DeleteBucketPolicy implements backend.Backend.
+func (g *Gateway) DeleteBucketPolicy(request context.Context, name string) error {
+	return g.set(request, name, schema.FieldBucketPolicy, nil)
+}
+
+// GetBucketCors implements backend.Backend.
+func (g *Gateway) GetBucketCors(request context.Context, name string) ([]byte, error) {
+	b, err := g.bucket(request, name)
+	if err == nil && b.CORS == nil {
+		err = s3err.GetAPIError(s3err.ErrNoSuchCORSConfiguration)
+	}
+	return b.CORS, err
+}
+
+// PutBucketCors implements backend.Backend.
+func (g *Gateway) PutBucketCors(request context.Context, name string, cors []byte) error {
+	return g.set(request, name, schema.FieldBucketCORS, cors)
+}
+
+// DeleteBucketCors implements backend.Backend.
+func (g *Gateway) DeleteBucketCors(request context.Context, name string) error {
+	return g.set(request, name, schema.FieldBucketCORS, nil)
+}
+
+// GetBucketTagging implements backend.Backend.
+func (g *Gateway) GetBucketTagging(request context.Context, name string) (map[string]string, error) {
+	b, err := g.bucket(request, name)
+	if err != nil {
+		return nil, err
+	}
+	if b.Tags == nil {
+		return nil, s3err.GetBucketErr(s3err.ErrBucketTaggingNotFound, name)
+	}
+	return b.Tags, nil
+}
+
+// PutBucketTagging implements backend.Backend.
+func (g *Gateway) PutBucketTagging(request context.Context, name string, tags map[string]string) error {
+	return g.set(request, name, schema.FieldBucketTags, schema.EncodeTags(tags))
+}
+
+// DeleteBucketTagging implements backend.Backend.
+func (g *Gateway) DeleteBucketTagging(request context.Context, name string) error {
+	return g.set(request, name, schema.FieldBucketTags, nil)
+}
+
+// GetBucketVersioning implements backend.Backend: there are no versions.
+func (g *Gateway) GetBucketVersioning(request context.Context, name string) (s3response.GetBucketVersioningOutput, error) {
+	_, err := g.bucket(request, name)
+	return s3response.GetBucketVersioningOutput{}, err
+}
+
+// GetBucketOwnershipControls implements backend.Backend: all objects are the bucket owner's.
+func (g *Gateway) GetBucketOwnershipControls(request context.Context, name string) (types.ObjectOwnership, error) {
+	_, err := g.bucket(request, name)
+	return types.ObjectOwnershipBucketOwnerEnforced, err
+}
+
+// GetObjectLockConfiguration implements backend.Backend: there are no locks.
+func (g *Gateway) GetObjectLockConfiguration(context.Context, string) ([]byte, error) {
+	return nil, s3err.GetAPIError(s3err.ErrObjectLockConfigurationNotFound)
+}
+
+// page is a listing in the terms of all three lists of S3.
+type page struct {
+	owner    string
+	objects  []social.Object
+	prefixes []types.CommonPrefix
+	next     string
+	encoding types.EncodingType
+}
+
+// text returns a string of a listing, which is XML, encoded if the client asked for it.
+func (p page) text(s string) *string {
+	if s == "" {
+		return nil
+	}
+	if p.encoding == types.EncodingTypeUrl {
+		s = escapes.Replace(url.QueryEscape(s))
+	}
+	return &s
+}
+
+// always is text for what a listing has even if it is empty.
+func (p page) always(s string) *string { return cmp.Or(p.text(s), &s) }
+
+func (g *Gateway) list(request context.Context, name string, cut objects.Query) (page, error) {
+	b, err := g.bucket(request, name)
+	if err != nil {
+		return page{}, err
+	}
+	p := page{owner: b.Owner}
+	if r, ok := request.(*fasthttp.RequestCtx); ok {
+		switch encoding := string(r.QueryArgs().Peek("encoding-type")); encoding {
+		case "", string(types.EncodingTypeUrl):
+			p.encoding = types.EncodingType(encoding)
+		default:
+			return p, s3err.APIError{Code: "InvalidArgument", Description: "Invalid Encoding Method specified in Request", HTTPStatusCode: fasthttp.StatusBadRequest}
+		}
+	}
+	if cut.Limit == 0 {
+		return p, nil
+	}
+	ctx, cancel := g.begin()
+	defer cancel()
+	listing, err := g.cfg.Objects.List(ctx, b, cut)
+	if err != nil {
+		return p, g.answer(err, name, "")
+	}
+	p.objects, p.next = listing.Objects, listing.Next
+	for _, prefix := range listing.Prefixes {
+		p.prefixes = append(p.prefixes, types.CommonPrefix{Prefix: p.text(prefix)})
+	}
+	return p, nil
+}
+
+func (p page) contents(owner bool) []s3response.Object {
+	out := make([]s3response.Object, len(p.objects))
+	for i, o := range p.objects {
+		out[i] = s3response.Object{
+			Key: p.text(o.Key), Size: &o.Size, ETag: quoted(o.ETag), LastModified: &o.Modified, StorageClass: types.ObjectStorageClassStandard,
+		}
+		if o.Checksum.Value != "" {
+			out[i].ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(o.Checksum.Algorithm)}
+			out[i].ChecksumType = types.ChecksumType(o.Checksum.Type)
+		}
+		if owner {
+			out[i].Owner = &types.Owner{ID: &p.owner, DisplayName: &p.owner}
+		}
+	}
+	return out
+}
+
+// ListObjects implements backend.Backend.
+func (g *Gateway) ListObjects(request context.Context, in *s3.ListObjectsInput) (s3response.ListObjectsResult, error) {
+	cut := objects.Query{Prefix: value(in.Prefix), Delimiter: value(in.Delimiter), After: value(in.Marker), Limit: int(value(in.MaxKeys))}
+	p, err := g.list(request, *in.Bucket, cut)
+	more := p.next != ""
+	return s3response.ListObjectsResult{
+		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), Marker: p.always(cut.After), MaxKeys: in.MaxKeys,
+		EncodingType: p.encoding, IsTruncated: &more, NextMarker: p.text(objects.Marker(p.next)),
+		Contents: p.contents(true), CommonPrefixes: p.prefixes,
+	}, err
+}
+
+// ListObjectsV2 implements backend.Backend.
+func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Input) (s3response.ListObjectsV2Result, error) {
+	cut := objects.Query{Prefix: value(in.Prefix), Delimiter: value(in.Delimiter), After: value(in.StartAfter), Limit: int(value(in.MaxKeys))}
+	if token := value(in.ContinuationToken); token != "" {
+		after, err := url.PathUnescape(token)
+		if err != nil {
+			return s3response.ListObjectsV2Result{}, s3err.GetAPIError(s3err.ErrInvalidRequest)
+		}
+		cut.After = after
+	}
+	p, err := g.list(request, *in.Bucket, cut)
+	more, count := p.next != "", int32(len(p.objects)+len(p.prefixes))
+	out := s3response.ListObjectsV2Result{
+		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), StartAfter: p.text(value(in.StartAfter)), MaxKeys: in.MaxKeys, KeyCount: &count,
+		EncodingType: p.encoding, IsTruncated: &more, ContinuationToken: in.ContinuationToken,
+		Contents: p.contents(value(in.FetchOwner)), CommonPrefixes: p.prefixes,
+	}
+	if more {
+		next := url.PathEscape(p.next)
+		out.NextContinuationToken = &next
+	}
+	return out, err
+}
+
+// escapes turns the encoding of queries into that which all clients decode.
+var escapes = strings.NewReplacer("%2F", "/", "+", "%20")
+
+// noVersion is the version of every object.
+const noVersion = "null"
+
+// ListObjectVersions implements backend.Backend: each object has one version.
+func (g *Gateway) ListObjectVersions(request context.Context, in *s3.ListObjectVersionsInput) (s3response.ListVersionsResult, error) {
+	cut := objects.Query{Prefix: value(in.Prefix), Delimiter: value(in.Delimiter), After: value(in.KeyMarker), Limit: int(value(in.MaxKeys))}
+	p, err := g.list(request, *in.Bucket, cut)
+	more, version, latest := p.next != "", noVersion, true
+	out := s3response.ListVersionsResult{
+		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), KeyMarker: p.always(cut.After), VersionIdMarker: in.VersionIdMarker, MaxKeys: in.MaxKeys,
+		EncodingType: p.encoding, IsTruncated: &more, CommonPrefixes: p.prefixes,
+	}
+	if more {
+		out.NextKeyMarker, out.NextVersionIdMarker = p.text(objects.Marker(p.next)), &version
+	}
+	for _, o := range p.contents(true) {
+		out.Versions = append(out.Versions, s3response.ObjectVersion{
+			Key: o.Key, VersionId: &version, IsLatest: &latest, Size: o.Size, ETag: o.ETag, LastModified: o.LastModified, Owner: o.Owner,
+			StorageClass: types.ObjectVersionStorageClassStandard, ChecksumAlgorithm: o.ChecksumAlgorithm, ChecksumType: o.ChecksumType,
+		})
+	}
+	return out, err
+}
+
+// objectACL answers with the access control list of an object's bucket. The library's own answer is
+// XML that clients cannot read.
+func (g *Gateway) objectACL(ofBucket controllers.Controller) controllers.Controller {
+	return func(ctx fiber.Ctx) (*controllers.Response, error) {
+		reply, err := ofBucket(ctx)
+		if err == nil {
+			name, key, _ := strings.Cut(strings.TrimPrefix(ctx.Path(), "/"), "/")
+			_, _, err = g.object(ctx.RequestCtx(), name, key, ctx.Query("versionId"))
+		}
+		return reply, err
+	}
+}
+
+// value returns what p points to, and the zero value for nil.
+func value[T any](p *T) (v T) {
+	if p != nil {
+		v = *p
+	}
+	return v
+}
+
+func quoted(etag string) *string {
+	etag = `"` + etag + `"`
+	return &etag
+}

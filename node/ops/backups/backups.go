@@ -1,0 +1,303 @@
+// Package backups backs up the cluster at regular times. Every node runs a Worker, and the
+// first of those that can does the work, so that there is one backup each time. Two at once,
+// as on both sides of a network split, do no harm.
+package backups
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/p2p"
+	"grapevine/store/archive"
+)
+
+// Config says what a Worker does. All fields are required.
+type Config struct {
+	Depot archive.Depot
+	Place string        // what people call the depot
+	Every time.Duration // from the beginning of one backup to that of the next
+	Keep  int           // the newest backups to keep; 0 keeps all
+
+	// Take writes a backup of the whole cluster.
+	Take func(context.Context, archive.File) (archive.Summary, error)
+	// Cluster returns the id of the cluster.
+	Cluster func() string
+	// Able reports whether this node is in a state to take backups.
+	Able func() bool
+
+	Transport p2p.Transport
+	Members   p2p.Members
+	Now       func() time.Time
+	Log       *slog.Logger
+	Metrics   prometheus.Registerer
+}
+
+const (
+	// protoBackups asks a node whether it takes the backups of a cluster: a question -> an
+	// answer, both in JSON.
+	protoBackups = "node/ops/backups"
+	askTimeout   = 5 * time.Second
+	// lookEvery is the longest pause between two looks at whose turn it is, and the
+	// shortest after a failure.
+	lookEvery = time.Minute
+	maxPause  = time.Hour // between two attempts
+	soon      = time.Second
+)
+
+type question struct {
+	Cluster string `json:"cluster"`
+}
+
+type answer struct {
+	Takes bool `json:"takes"` // it is able to, and did not fail the last time
+	Busy  bool `json:"busy"`  // it is taking one
+}
+
+// Worker takes the backups that are this node's to take. Use New.
+type Worker struct {
+	cfg   Config
+	retry time.Time // after a failure: not before this
+
+	mu       sync.Mutex
+	busy     bool
+	idle     bool      // another node takes the backups
+	last     time.Time // when the newest known backup began
+	size     int64     // of the last backup of this node, in bytes
+	failed   error     // why the last attempt did, nil if it did not
+	failures int       // in succession
+	total    int       // failures since the start
+}
+
+// New returns a worker, and answers other nodes from now on. Run it.
+func New(cfg Config) *Worker {
+	w := &Worker{cfg: cfg}
+	cfg.Transport.Handle(protoBackups, w.answer)
+	cfg.Metrics.MustRegister(metrics{w})
+	return w
+}
+
+func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	var q question
+	if err := json.Unmarshal(request, &q); err != nil {
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	mine := q.Cluster == w.cfg.Cluster()
+	return json.Marshal(answer{Takes: mine && w.failed == nil && w.cfg.Able(), Busy: mine && w.busy})
+}
+
+// Run takes backups until ctx ends.
+func (w *Worker) Run(ctx context.Context) {
+	for {
+		next := time.NewTimer(w.turn(ctx))
+		select {
+		case <-next.C:
+		case <-ctx.Done():
+			next.Stop()
+			return
+		}
+	}
+}
+
+// turn takes a backup if one is due and this node is the one to take it. It returns the
+// time to the next turn. While it rests from a failure it still looks whether another node has
+// taken one.
+func (w *Worker) turn(ctx context.Context) time.Duration {
+	wait, err := w.due(ctx)
+	switch {
+	case err == nil && wait > 0:
+		w.note(nil)
+		return wait
+	case !w.cfg.Able():
+		return soon
+	case w.taken(ctx):
+		return min(lookEvery, w.cfg.Every)
+	case time.Until(w.retry) > 0:
+		return min(lookEvery, time.Until(w.retry))
+	case err == nil:
+		err = w.take(ctx)
+	}
+	if ctx.Err() != nil {
+		return 0
+	}
+	pause := w.note(err)
+	if err != nil {
+		w.cfg.Log.Warn("the backup failed", "to", w.cfg.Place, "error", err, "next", pause)
+		w.retry = time.Now().Add(pause)
+		return min(lookEvery, pause)
+	}
+	return 0
+}
+
+// note remembers how an attempt ended, and returns the pause after a failure.
+func (w *Worker) note(err error) time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.failed, w.idle = err, false
+	if err == nil {
+		w.failures = 0
+		return 0
+	}
+	w.failures++
+	w.total++
+	return min(lookEvery<<min(w.failures-1, 10), maxPause, w.cfg.Every)
+}
+
+// due returns the time until the next backup; 0 means that it is due. One of the future,
+// by a clock that was wrong, does not count.
+func (w *Worker) due(ctx context.Context) (time.Duration, error) {
+	now := w.cfg.Now()
+	until := func(last time.Time) time.Duration {
+		if last.After(now) {
+			return 0
+		}
+		return max(0, last.Add(w.cfg.Every).Sub(now))
+	}
+	w.mu.Lock()
+	wait := until(w.last)
+	w.mu.Unlock()
+	if wait > 0 {
+		return wait, nil
+	}
+	all, err := w.kept(ctx)
+	if err != nil {
+		return 0, err
+	}
+	for _, b := range slices.Backward(all) {
+		if !b.taken.After(now) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.last = b.taken
+			return until(b.taken), nil
+		}
+	}
+	return 0, nil
+}
+
+// taken reports whether another node takes the next backup: one that is at it already, or
+// the first by id that can.
+func (w *Worker) taken(ctx context.Context) bool {
+	request, _ := json.Marshal(question{w.cfg.Cluster()}) // cannot fail
+	self := w.cfg.Transport.Self()
+	for _, m := range w.cfg.Members.Members() {
+		if !m.Alive || m.ID == self {
+			continue
+		}
+		a, err := w.ask(ctx, m.ID, request)
+		if err == nil && (a.Busy || a.Takes && m.ID < self) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.idle = true
+			return true
+		}
+	}
+	return false
+}
+
+func (w *Worker) ask(ctx context.Context, node p2p.NodeID, request []byte) (a answer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	reply, err := w.cfg.Transport.Call(ctx, node, protoBackups, request)
+	if err == nil {
+		err = json.Unmarshal(reply, &a)
+	}
+	return a, err
+}
+
+// take takes a backup, reads it back, and only then removes old ones.
+func (w *Worker) take(ctx context.Context) error {
+	w.setBusy(true)
+	defer w.setBusy(false)
+	began := w.cfg.Now()
+	b := backup{taken: began.Truncate(time.Second), node: w.cfg.Transport.Self().Short()}
+	name := b.name(w.cfg.Cluster())
+	unfinished := func(name string) bool {
+		left, ok := parse(name, w.cfg.Cluster())
+		return ok && left.node == b.node
+	}
+	if err := w.cfg.Depot.Prepare(ctx, unfinished); err != nil {
+		return err
+	}
+	var written archive.Summary
+	err := w.cfg.Depot.Write(ctx, name, func(f archive.File) (err error) {
+		written, err = w.cfg.Take(ctx, f)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := w.verify(ctx, name, written); err != nil {
+		return fmt.Errorf("reading %s back: %w", name, err)
+	}
+	w.mu.Lock()
+	w.last, w.size = b.taken, written.Bytes
+	w.mu.Unlock()
+	w.cfg.Log.Info("the cluster is backed up", "to", w.cfg.Place, "name", name, "rows", written.Rows, "bytes", written.Bytes, "took", w.cfg.Now().Sub(began))
+	if err := w.prune(ctx); err != nil {
+		return fmt.Errorf("the cluster is backed up, but old backups cannot be removed: %w", err)
+	}
+	return nil
+}
+
+func (w *Worker) setBusy(busy bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.busy = busy
+}
+
+// verify reads a backup, which must be the one that was written.
+func (w *Worker) verify(ctx context.Context, name string, written archive.Summary) error {
+	f, err := w.cfg.Depot.Open(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	read, err := archive.Verify(f)
+	if err == nil && read.Digest != written.Digest {
+		err = fmt.Errorf("%w: it is another one", archive.ErrDamaged)
+	}
+	return err
+}
+
+// prune removes all but the newest backups. Those of the future are of a clock that was wrong,
+// and go first: else they would outlast all that are taken until then.
+func (w *Worker) prune(ctx context.Context) error {
+	all, err := w.kept(ctx)
+	if err != nil || w.cfg.Keep == 0 {
+		return err
+	}
+	now := w.cfg.Now()
+	if at := slices.IndexFunc(all, func(b backup) bool { return b.taken.After(now) }); at >= 0 {
+		all = slices.Concat(all[at:], all[:at])
+	}
+	for _, b := range all[:max(0, len(all)-w.cfg.Keep)] {
+		if err := w.cfg.Depot.Remove(ctx, b.name(w.cfg.Cluster())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// kept returns the backups that workers of this cluster have written, the newest last.
+func (w *Worker) kept(ctx context.Context) (all []backup, err error) {
+	names, err := w.cfg.Depot.List(ctx, prefix(w.cfg.Cluster()))
+	for _, name := range names {
+		if b, ok := parse(name, w.cfg.Cluster()); ok {
+			all = append(all, b)
+		}
+	}
+	slices.SortFunc(all, func(a, b backup) int {
+		return cmp.Or(a.taken.Compare(b.taken), strings.Compare(a.node, b.node))
+	})
+	return all, err
+}

@@ -1,0 +1,180 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"grapevine/node/client"
+)
+
+// foreigners finds nodes that have the same secret but created or joined another cluster.
+// --join does not move them to this one. The smaller of two clusters is the mistake.
+func (s Sight) foreigners() (found []client.Finding) {
+	here := 0
+	others := map[string][]View{}
+	for _, v := range s.Nodes {
+		switch {
+		case s.foreign(v):
+			others[v.Cluster] = append(others[v.Cluster], v)
+		case Counts(v.Member):
+			here++
+		}
+	}
+	for _, cluster := range slices.Sorted(maps.Keys(others)) {
+		there, are := others[cluster], "is in contact, but is a member"
+		if len(there) > 1 {
+			are = "are in contact, but are members"
+		}
+		f := client.Finding{
+			What: fmt.Sprintf("%s %s of another cluster, %s", listed(there), are, cluster),
+			Do:   fmt.Sprintf("to move a node to this cluster, start it with --join %s and an empty --data directory, which leaves its present data behind; to keep it apart, start it without --join and with a secret of its own", s.address()),
+		}
+		if here < len(there) {
+			f.Severity = client.HealthFailing
+			f.What = fmt.Sprintf("the asked node is in a cluster of its own, %s, and not in that of the others in contact, %s: %s", s.Ring.Cluster, cluster, listed(there))
+			f.Do = fmt.Sprintf("leave the others as they are. Start the asked node with --join %s and an empty --data directory, which leaves behind what it has taken in on its own", cmp.Or(there[0].Member.Gossip, "HOST:PORT"))
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// address returns the address at which others join the asked node.
+func (s Sight) address() string {
+	for _, v := range s.Nodes {
+		if v.Member.Self && v.Member.Gossip != "" {
+			return v.Member.Gossip
+		}
+	}
+	return "HOST:PORT"
+}
+
+// divided finds nodes with different views of the ring.
+func (s Sight) divided() []client.Finding {
+	sides := map[string][]string{}
+	for _, v := range s.Nodes {
+		if v.Err == nil && v.Digest != "" && !s.foreign(v) {
+			sides[v.Digest] = append(sides[v.Digest], short(v))
+		}
+	}
+	if len(sides) < 2 {
+		return nil
+	}
+	var parts []string
+	for _, ids := range sides {
+		parts = append(parts, strings.Join(ids, " "))
+	}
+	slices.Sort(parts)
+	return []client.Finding{{
+		What: "nodes disagree on who is in the ring: " + strings.Join(parts, " | "),
+		Do:   "look again in a few seconds; if this stays, fix the network between the two sides",
+	}}
+}
+
+// complaints returns the problems that nodes report themselves, each once, with all nodes
+// that report it.
+func (s Sight) complaints() (found []client.Finding) {
+	by := map[client.HealthProblem][]string{}
+	var first []client.HealthProblem
+	for _, v := range s.Nodes {
+		for _, p := range v.Health.Problems {
+			if s.explained(v, p) {
+				continue
+			}
+			if by[p] == nil {
+				first = append(first, p)
+			}
+			by[p] = append(by[p], short(v))
+		}
+	}
+	for _, p := range first {
+		who := "node"
+		if len(by[p]) > 1 {
+			who = "nodes"
+		}
+		found = append(found, client.Finding{
+			Severity: p.Severity, What: fmt.Sprintf("%s %s: %s", who, strings.Join(by[p], ", "), p.What), Do: p.Do,
+		})
+	}
+	for _, v := range s.Nodes {
+		if Counts(v.Member) && v.Err == nil && v.Health.Status != client.HealthOK && len(v.Health.Problems) == 0 {
+			found = append(found, client.Finding{What: fmt.Sprintf("node %s calls itself %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "look at its log"})
+		}
+	}
+	return found
+}
+
+// thin finds the partitions that have fewer complete copies than they should.
+func (s Sight) thin() (found []client.Finding) {
+	want := min(s.Ring.Copies, s.active())
+	silent := s.silentNodes()
+	var none, few []int
+	for id, owners := range s.Owners {
+		switch n := s.whole(id); {
+		case n == 0 && s.lostTo(id, silent): // a consequence of nodes that do not answer
+		case n == 0:
+			none = append(none, id)
+		case n < want && !s.lackedBySilent(id, owners):
+			few = append(few, id)
+		}
+	}
+	if len(none) > 0 {
+		found = append(found, client.Finding{
+			Severity: client.HealthFailing,
+			What:     fmt.Sprintf("no node that answers holds a whole copy of %s: %s", Count(len(none), "partition"), firstFew(none)),
+			Do:       "bring back the nodes that are down; until then that data cannot be read",
+		})
+	}
+	if len(few) > 0 {
+		found = append(found, client.Finding{
+			What: fmt.Sprintf("%s with fewer than %s: %s", Count(len(few), "partition"), Count(want, "whole copy"), firstFew(few)),
+			Do:   "bring back the nodes that are down; nodes that are catching up need only time",
+		})
+	}
+	return found
+}
+
+// whole counts the owners with a complete copy of a partition, as judged by Holds.
+func (s Sight) whole(partition int) (n int) {
+	for _, owner := range s.Owners[partition] {
+		if s.Holds(owner, partition) {
+			n++
+		}
+	}
+	return n
+}
+
+// Holds reports whether a node has a complete copy of a partition. One that does not
+// report its copies is assumed to have one.
+func (s Sight) Holds(id string, partition int) bool {
+	return slices.ContainsFunc(s.Nodes, func(v View) bool {
+		switch {
+		case v.Member.ID != id || s.foreign(v), v.Err != nil:
+			return false
+		}
+		return v.Whole == nil || partition < len(v.Whole) && v.Whole[partition]
+	})
+}
+
+// lackedBySilent reports whether all owners without a complete copy are nodes that do not
+// answer.
+func (s Sight) lackedBySilent(partition int, owners []string) bool {
+	return len(owners) > 0 && !slices.ContainsFunc(owners, func(owner string) bool {
+		return !s.Holds(owner, partition) && s.answers(owner)
+	})
+}
+
+func firstFew(ids []int) string {
+	const few = 8
+	shown := make([]string, 0, few)
+	for _, id := range ids[:min(few, len(ids))] {
+		shown = append(shown, fmt.Sprint(id))
+	}
+	if len(ids) > few {
+		return strings.Join(shown, ", ") + ", …"
+	}
+	return strings.Join(shown, ", ")
+}

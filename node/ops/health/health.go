@@ -1,0 +1,164 @@
+// Package health judges the health of a cluster from the reports of its nodes. It does
+// no I/O, so the console and `grapevine status` state the same problem in the same words.
+package health
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"grapevine/node/client"
+)
+
+// Sight holds the reports of all nodes from about the same time.
+type Sight struct {
+	Ring   client.Ring // as the asked node sees it
+	Owners [][]string  // of each partition, the first owner first, as the asked node sees them
+	Nodes  []View      // by id
+}
+
+// View is what is known of one node: how the asked node sees it and, if it answers, how
+// it sees itself and the others.
+type View struct {
+	Member client.Member // as the asked node sees it
+	// Err is the reason why the node does not answer, worded as the end of a sentence
+	// that begins with the node's name; nil if it answers.
+	Err error
+
+	Health  client.Health
+	Cluster string    // the cluster it is in, "" if unknown
+	Digest  string    // of its ring view, "" if unknown
+	Sees    []Contact // the other members of the ring
+	// Whole is set for each partition of which the node has a complete copy. It is nil if
+	// the node does not report that, as in earlier versions.
+	Whole []bool
+}
+
+// Contact is how one node sees another member of the ring.
+type Contact = client.Contact
+
+// ViewOf returns what a node's report tells the verdict.
+func ViewOf(r client.NodeReport) View {
+	v := View{Member: r.Member, Sees: r.Sees}
+	if r.Health == nil {
+		v.Err = errors.New(cmp.Or(r.Error, "it does not answer"))
+		return v
+	}
+	v.Health = *r.Health
+	return v
+}
+
+// Contacts converts a node's list of members to its contacts: the other members of its
+// ring.
+func Contacts(members []client.Member) []Contact {
+	out := []Contact{}
+	for _, m := range members {
+		if !m.Self && Counts(m) {
+			out = append(out, Contact{ID: m.ID, Alive: m.Alive, Reachable: m.Reachable})
+		}
+	}
+	return out
+}
+
+// Gone is the ring state of a node that has left or was forgotten.
+const Gone = "gone"
+
+// Counts reports whether a node is a member of the ring, so that its absence matters.
+func Counts(m client.Member) bool { return m.RingState != Gone && m.RingState != "" }
+
+// Of returns the verdict on a cluster. Its lists are never nil.
+func Of(s Sight) client.Verdict {
+	v := client.Verdict{Problems: []client.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
+	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreigners(), s.apart(), s.divided(), s.complaints(), s.thin())...)
+	for i := range v.Problems {
+		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, client.HealthDegraded)
+	}
+	slices.SortStableFunc(v.Problems, func(a, b client.Finding) int { return rank(a) - rank(b) })
+	v.Well = len(v.Problems) == 0
+	v.SafeToRestartNext = len(v.WhyNot) == 0
+	s.call(&v)
+	return v
+}
+
+// rank returns the sort order of a finding, the worst first.
+func rank(f client.Finding) int {
+	if f.Severity == client.HealthFailing {
+		return 0
+	}
+	return 1
+}
+
+func (s Sight) notes() []string {
+	notes := []string{}
+	if n := s.active(); n > 0 && n < s.Ring.Copies {
+		notes = append(notes, fmt.Sprintf("%s cannot keep %d copies: start more nodes with --join to survive the loss of a disk.", Count(n, "node"), s.Ring.Copies))
+	}
+	if mix := s.Mixed(); len(mix) > 0 {
+		notes = append(notes, "version mix: "+strings.Join(mix, "; ")+
+			". What only the later build knows may be refused until all nodes run it: go on with the upgrade, a node at a time.")
+	}
+	return notes
+}
+
+// Mixed returns each build in use with its nodes, or nil if all nodes run the same one.
+func (s Sight) Mixed() []string {
+	builds := map[string][]string{}
+	for _, v := range s.Nodes {
+		if v.Err == nil && Counts(v.Member) {
+			build := fmt.Sprintf("%s (formats: %s)", cmp.Or(v.Health.Version, "-"), Numbers(v.Health.Formats))
+			builds[build] = append(builds[build], short(v))
+		}
+	}
+	if len(builds) < 2 {
+		return nil
+	}
+	var parts []string
+	for _, build := range slices.Sorted(maps.Keys(builds)) {
+		parts = append(parts, fmt.Sprintf("%s on %s", build, strings.Join(builds[build], ", ")))
+	}
+	return parts
+}
+
+// short returns a node's short id, the last eight characters.
+func short(v View) string { return shortID(v.Member.ID) }
+
+func shortID(id string) string { return id[max(0, len(id)-8):] }
+
+// Alive reports whether a node answers here, or at least one other node considers it
+// alive.
+func (s Sight) Alive(id string) bool {
+	return slices.ContainsFunc(s.Nodes, func(v View) bool {
+		return v.Err == nil && v.Member.ID == id ||
+			slices.ContainsFunc(v.Sees, func(c Contact) bool { return c.ID == id && c.Alive })
+	})
+}
+
+// IsSilent reports whether the verdict has a finding for this node because it does not
+// answer.
+func (s Sight) IsSilent(id string) bool {
+	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && s.isSilent(v) })
+}
+
+func (s Sight) isSilent(v View) bool { return v.Err != nil && Counts(v.Member) }
+
+func (s Sight) answers(id string) bool {
+	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && v.Err == nil })
+}
+
+// foreign reports whether a node that answers is a member of another cluster.
+func (s Sight) foreign(v View) bool {
+	return v.Err == nil && v.Cluster != "" && s.Ring.Cluster != "" && v.Cluster != s.Ring.Cluster
+}
+
+// active counts the nodes that own data.
+func (s Sight) active() (n int) {
+	for _, m := range s.Ring.Members {
+		if m.Weight > 0 && (m.State == "active" || m.State == "leaving") {
+			n++
+		}
+	}
+	return n
+}

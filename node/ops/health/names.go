@@ -1,0 +1,80 @@
+package health
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"grapevine/node/client"
+)
+
+// Names puts what people call the nodes in the place of their short ids. Nodes report one
+// another by short ids, which are the same everywhere; so this is the last step before
+// people read a text.
+type Names struct {
+	called, places map[string]string // by short id
+	ids            *regexp.Regexp    // nil without nodes
+}
+
+// NamesOf returns the names of members.
+func NamesOf(members []client.Member) Names {
+	n := Names{called: map[string]string{}, places: map[string]string{}}
+	var ids []string
+	for _, m := range members {
+		id := shortID(m.ID)
+		n.called[id] = cmp.Or(m.Name, id)
+		if m.Gossip != "" {
+			n.places[id] = n.called[id] + " (" + m.Gossip + ")"
+		}
+		ids = append(ids, regexp.QuoteMeta(id))
+	}
+	if len(ids) > 0 {
+		n.ids = regexp.MustCompile("`[^`]*`|" + strings.Join(ids, "|"))
+	}
+	return n
+}
+
+// In returns a text with names. Each node's first mention outside of a command also has
+// its address.
+func (n Names) In(text string) string { return n.replace(text, n.places) }
+
+// Short returns a text with names alone.
+func (n Names) Short(text string) string { return n.replace(text, nil) }
+
+func (n Names) replace(text string, places map[string]string) string {
+	if n.ids == nil {
+		return text
+	}
+	said := map[string]bool{}
+	return n.ids.ReplaceAllStringFunc(text, func(found string) string {
+		if strings.HasPrefix(found, "`") {
+			return "`" + n.replace(found[1:len(found)-1], nil) + "`"
+		}
+		if place := places[found]; place != "" && !said[found] {
+			said[found] = true
+			return place
+		}
+		return n.called[found]
+	})
+}
+
+// call puts names into a verdict.
+func (s Sight) call(v *client.Verdict) {
+	members := make([]client.Member, len(s.Nodes))
+	for i, n := range s.Nodes {
+		members[i] = n.Member
+	}
+	names := NamesOf(members)
+	for i := range v.Problems {
+		p := &v.Problems[i]
+		p.What, p.Do = names.In(p.What), names.Short(p.Do)
+		for j := range p.Follows {
+			p.Follows[j] = names.Short(p.Follows[j])
+		}
+	}
+	for _, list := range [][]string{v.Notes, v.UnderWay, v.WhyNot} {
+		for i := range list {
+			list[i] = names.In(list[i])
+		}
+	}
+}

@@ -1,0 +1,225 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"grapevine/node/client"
+)
+
+// Nodes that do not answer are one problem. Its consequences, such as complaints of other
+// nodes and missing copies, are listed under it.
+
+// silent finds the nodes that do not answer. If they are the greater part, the asked node
+// suspects itself; if they are half of all, nobody can know which half is cut off.
+func (s Sight) silent() []client.Finding {
+	members := 0
+	var asked *View
+	for i, v := range s.Nodes {
+		if v.Member.Self {
+			asked = &s.Nodes[i]
+		}
+		if Counts(v.Member) {
+			members++
+		}
+	}
+	silent := s.silentNodes()
+	reached := members - len(silent)
+	if asked == nil || 2*reached > members || len(silent) == 0 {
+		return s.silentOnes(silent)
+	}
+	f := client.Finding{Severity: client.HealthFailing, Follows: s.follows(silent)}
+	switch {
+	case members == 2:
+		other := short(silent[0])
+		f.What = fmt.Sprintf("nodes %s and %s do not reach one another: one of them is down or cut off, and of two nodes nobody can know which", short(*asked), other)
+		f.Do = fmt.Sprintf("look on the machine of %s whether it runs: start it if not, or else fix the network between the two. Each goes on taking writes, and they are merged afterwards. With a third node, the two that reach one another would know", other)
+	case 2*reached == members:
+		f.What = fmt.Sprintf("node %s, which was asked, reaches only half of the %d nodes: nobody can know from here which half is down or cut off", short(*asked), members)
+		f.Do = "check the network between the halves, and ask a node of the other half what it sees; if they are down indeed, start them"
+	default:
+		f.What = fmt.Sprintf("node %s, which was asked, reaches only %d of %d nodes: it is more likely cut off than all the others are down", short(*asked), reached, members)
+		f.Do = "check the network of its machine, and ask another node what it sees; if the others are down indeed, start them"
+	}
+	if members > 2 {
+		f.Follows = append([]string{"it does not reach " + listed(silent)}, f.Follows...)
+	}
+	f.Do += s.moved(silent)
+	return []client.Finding{f}
+}
+
+// moved returns what to do about nodes that the asked one has not met since it started:
+// all may run, and not know one another's new addresses.
+func (s Sight) moved(silent []View) string {
+	if !slices.ContainsFunc(silent, func(v View) bool { return v.Member.Gossip == "" }) || s.address() == "HOST:PORT" {
+		return ""
+	}
+	return fmt.Sprintf(". Those that run at other addresses than before find the cluster with --join %s", s.address())
+}
+
+// silentNodes returns the members that do not answer.
+func (s Sight) silentNodes() (out []View) {
+	for _, v := range s.Nodes {
+		if s.isSilent(v) {
+			out = append(out, v)
+		}
+	}
+	return out
+}
+
+// silentOnes returns a finding for all nodes that are down, and one for each that others
+// reach although it does not answer here.
+func (s Sight) silentOnes(silent []View) (found []client.Finding) {
+	var down []View
+	for _, v := range silent {
+		if !s.Alive(v.Member.ID) {
+			down = append(down, v)
+			continue
+		}
+		found = append(found, client.Finding{
+			What:    fmt.Sprintf("node %s is alive, but %v", short(v), v.Err),
+			Do:      "look at its log, and at the network from here to it",
+			Follows: s.follows([]View{v}),
+		})
+	}
+	if len(down) == 0 {
+		return found
+	}
+	f := client.Finding{Follows: s.follows(down)}
+	if len(down) == 1 {
+		f.What = listed(down) + " is down or cut off"
+		f.Do = fmt.Sprintf("start it again with the same --data and secret or, if it is running, fix the network to it; it then catches up by itself. If it will never return, run `grapevine forget %s --secret-file FILE`", short(down[0]))
+	} else {
+		f.What = listed(down) + " are down or cut off"
+		f.Do = "start them again with the same --data and secret or, if they are running, fix the network to them; they then catch up by themselves. If one will never return, run `grapevine forget NODE --secret-file FILE`"
+	}
+	f.Do += s.moved(down)
+	if s.lost(down) != "" {
+		f.Severity = client.HealthFailing
+	}
+	return append([]client.Finding{f}, found...)
+}
+
+// follows returns the consequences of the absence of nodes.
+func (s Sight) follows(silent []View) []string {
+	out := s.saidOf(silent)
+	if lost := s.lost(silent); lost != "" {
+		out = append(out, lost)
+	}
+	return append(out, s.lackedWithout(silent)...)
+}
+
+// listed names nodes: "node a", "nodes a, b".
+func listed(nodes []View) string {
+	names := make([]string, len(nodes))
+	for i, v := range nodes {
+		names[i] = short(v)
+	}
+	if len(names) == 1 {
+		return "node " + names[0]
+	}
+	return "nodes " + strings.Join(names, ", ")
+}
+
+// Down returns the text of the health problem that a node reports about one that is down.
+// Of parses it, to list the reasons under the finding for that node.
+func Down(short string, why ...string) string { return downPrefix(short) + strings.Join(why, ", and ") }
+
+func downPrefix(short string) string { return "node " + short + " is down: " }
+
+// explained reports whether a node's complaint about another is covered by a finding: the
+// other does not answer here either, or the link between them is broken.
+func (s Sight) explained(by View, p client.HealthProblem) bool {
+	unserved := strings.HasPrefix(p.What, unservedPrefix)
+	return slices.ContainsFunc(s.Nodes, func(v View) bool {
+		return (unserved || strings.HasPrefix(p.What, downPrefix(short(v)))) && (s.isSilent(v) || s.misses(by, v))
+	})
+}
+
+// HoldsUp is the reason in Down why a node cannot leave the ring.
+const HoldsUp = "the node that leaves waits for it to take over a share"
+
+// Unserved returns the text of the health problem that a node reports if it reaches no
+// owner of some partitions.
+func Unserved(partitions int) string {
+	return fmt.Sprintf("%s%s can be reached: this node keeps new writes for them", unservedPrefix, Count(partitions, "partition"))
+}
+
+const unservedPrefix = "no owner of "
+
+// saidOf returns the complaints of other nodes about silent ones, with the nodes that make
+// them.
+func (s Sight) saidOf(silent []View) (out []string) {
+	by := map[string][]string{}
+	var first []string
+	for _, v := range s.Nodes {
+		for _, p := range v.Health.Problems {
+			for _, o := range silent {
+				what, about := strings.CutPrefix(p.What, downPrefix(short(o)))
+				if !about {
+					continue
+				}
+				for part := range strings.SplitSeq(what, ", and ") {
+					if by[part] == nil {
+						first = append(first, part)
+					}
+					if !slices.Contains(by[part], short(v)) {
+						by[part] = append(by[part], short(v))
+					}
+				}
+			}
+		}
+	}
+	for _, what := range first {
+		text := what
+		if len(silent) > 1 {
+			text = strings.NewReplacer("its copies", "their copies", "wait for it", "wait for them").Replace(what)
+		}
+		out = append(out, fmt.Sprintf("%s (seen by %s)", text, strings.Join(by[what], ", ")))
+	}
+	return out
+}
+
+// lackedWithout returns a note on the partitions that lack the copies of silent nodes.
+func (s Sight) lackedWithout(silent []View) []string {
+	want := min(s.Ring.Copies, s.active())
+	var few []int
+	for id, owners := range s.Owners {
+		lacks := slices.ContainsFunc(silent, func(v View) bool { return slices.Contains(owners, v.Member.ID) })
+		if n := s.whole(id); n > 0 && n < want && lacks {
+			few = append(few, id)
+		}
+	}
+	if len(few) == 0 {
+		return nil
+	}
+	whose := "its copy"
+	if len(silent) > 1 {
+		whose = "their copies"
+	}
+	return []string{fmt.Sprintf("%s lack %s and have fewer than %s: %s", Count(len(few), "partition"), whose, Count(want, "whole copy"), firstFew(few))}
+}
+
+// lost returns a note on the partitions of which only silent nodes have whole copies, or
+// "" if there are none.
+func (s Sight) lost(silent []View) string {
+	var none []int
+	for id := range s.Owners {
+		if s.lostTo(id, silent) {
+			none = append(none, id)
+		}
+	}
+	if len(none) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the data of %s cannot be read here: %s", Count(len(none), "partition"), firstFew(none))
+}
+
+// lostTo reports whether no node that answers has a whole copy of a partition, and one of
+// these does not answer and may have it.
+func (s Sight) lostTo(partition int, silent []View) bool {
+	return s.whole(partition) == 0 && slices.ContainsFunc(silent, func(v View) bool {
+		return slices.Contains(s.Owners[partition], v.Member.ID)
+	})
+}

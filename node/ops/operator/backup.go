@@ -1,0 +1,173 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/node/client"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/archive"
+	"grapevine/store/ring"
+)
+
+// Backups reads and writes whole partitions.
+type Backups struct {
+	Store copies
+	// Blocks has the content of files.
+	Blocks store.Blocks
+}
+
+// copies is the part of the replicated store that backups are made of.
+type copies interface {
+	Ring() *ring.Ring
+	Export(ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error
+	Restore(ctx context.Context, rows []store.Entry) (restored, copies int, err error)
+	ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entry, store.Coverage, error)
+	Write(ctx context.Context, w store.Write) (store.Receipt, error)
+}
+
+// Backup implements httpapi.Backups.
+func (b Backups) Backup(ctx context.Context, w io.Writer, p store.Partition, asIs, files bool) error {
+	ring := b.Store.Ring()
+	if ring == nil {
+		return store.ErrUnavailable
+	}
+	if int(p) >= ring.Partitions() {
+		return &social.Error{Kind: social.NotFound, Field: "partitions", Detail: fmt.Sprintf("there is no partition %d; there are %d", p, ring.Partitions())}
+	}
+	head := archive.Partition{ID: p}
+	head.First, head.Last = ring.Slots(p)
+	var out *archive.PartitionWriter
+	content := contents{blocks: b.Blocks, asIs: asIs}
+	err := b.Store.Export(ctx, p, asIs, func(v *causal.Vector) (err error) {
+		head.Vector = v
+		out, err = archive.NewPartitionWriter(w, head)
+		return err
+	}, func(e store.Entry) error {
+		if files && e.Key.Family == schema.FamilyPiece {
+			if err := content.add(ctx, out, e.Key); err != nil {
+				return err
+			}
+		}
+		return out.Add(e)
+	})
+	if err != nil {
+		return err
+	}
+	return out.Close()
+}
+
+// maxAdded bounds the blocks that are remembered, so that one which several files share is
+// added once.
+const maxAdded = 1 << 18
+
+// contents adds the content of files to a partition, beside their rows: what uses a block is
+// known in the block's own partition only a moment later.
+type contents struct {
+	blocks store.Blocks
+	asIs   bool // leave out what is out of reach too
+	added  map[store.BlockID]struct{}
+}
+
+func (c *contents) add(ctx context.Context, out *archive.PartitionWriter, piece store.Key) error {
+	_, _, name, err := schema.SplitPiece(piece)
+	if err != nil {
+		return err
+	}
+	id, err := store.ParseBlockID(name)
+	if err != nil {
+		return err
+	}
+	if _, before := c.added[id]; before {
+		return nil
+	}
+	if c.added == nil || len(c.added) >= maxAdded {
+		c.added = map[store.BlockID]struct{}{}
+	}
+	c.added[id] = struct{}{}
+	data, err := c.blocks.Get(ctx, id)
+	if errors.Is(err, store.ErrNotFound) || err != nil && c.asIs && ctx.Err() == nil {
+		out.LackContent()
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("the content of files: %w", err)
+	}
+	return out.AddContent(data)
+}
+
+// Restore implements httpapi.Backups.
+func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only string) (client.Restored, error) {
+	var rows []store.Entry
+	data, isContent, err := archive.Content(block)
+	if !isContent && err == nil {
+		rows, err = archive.Rows(block)
+	}
+	if err != nil {
+		return client.Restored{}, social.InvalidField("body", "%v; send the block as the file has it", err)
+	}
+	if !resume {
+		if err := b.empty(ctx); err != nil {
+			return client.Restored{}, err
+		}
+	}
+	if isContent {
+		_, err := b.Blocks.Put(ctx, data)
+		return client.Restored{}, err
+	}
+	if only != "" {
+		rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return isResult(e.Key.Family) != (only == client.RestoreResults) })
+	}
+	out := client.Restored{Rows: len(rows)}
+	// Partitions are backed up one after another, so a follow may have ended between the
+	// backup of its partition and that of its mirror row. The mirrors are derived again.
+	rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return e.Key.Family == schema.FamilyFollower })
+	out.Restored, out.Copies, err = b.Store.Restore(ctx, rows)
+	if err != nil {
+		return out, err
+	}
+	return out, b.markWebhooks(ctx, rows)
+}
+
+// markWebhooks notes when webhooks were restored: they know what happened before.
+func (b Backups) markWebhooks(ctx context.Context, rows []store.Entry) error {
+	for _, e := range rows {
+		if e.Key.Family != schema.FamilyWebhook {
+			continue
+		}
+		mark := store.FieldValue{ID: schema.FieldWebhookRestored, Value: schema.EncodeTime(time.Now())}
+		if _, err := b.Store.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: e.Key, Op: store.Update, Fields: []store.FieldValue{mark}}}}); err != nil {
+			return fmt.Errorf("marking a webhook as restored: %w", err)
+		}
+	}
+	return nil
+}
+
+// isResult reports whether rows of a family are restored before those that they follow from,
+// so that fan-out finds them. So are webhooks, to be marked. Messages come before the webhooks
+// that listen to their channel, and deliveries after what they tell of.
+func isResult(f store.Family) bool {
+	return f == schema.FamilyChannelMessage || f == schema.FamilyWebhook || !schema.KindOf(f).HasConsequences() && f != schema.FamilyWebhookDelivery
+}
+
+// empty returns an error if the cluster has users: restoring a backup of another cluster
+// would mix the data of both.
+func (b Backups) empty(ctx context.Context) error {
+	users, coverage, err := b.Store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, Limit: 1})
+	switch {
+	case err != nil && !errors.Is(err, store.ErrNotFound):
+		return err
+	case len(users) > 0:
+		return &social.Error{Kind: social.Conflict, Detail: "the cluster has users already; restore into an empty cluster, or set resume (grapevine restore --force) to go on with a restore that broke off"}
+	case coverage.Answered < coverage.Asked:
+		return fmt.Errorf("looking for users in all partitions: %w", store.ErrUnavailable)
+	}
+	return nil
+}

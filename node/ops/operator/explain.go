@@ -1,0 +1,390 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/node/client"
+	"grapevine/p2p"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The kinds of things that can be explained.
+const (
+	kindUser   = "user"
+	kindPost   = "post"
+	kindName   = "name"
+	kindFollow = "follow"
+	kindHome   = "home entry"
+)
+
+// explanation collects the parts of an explanation.
+type explanation struct {
+	*Service
+	ctx     context.Context
+	viewer  *social.Identity // nil for an operator
+	out     client.Explanation
+	rows    []mergedRow
+	replica map[causal.Replica]bool // that appear in the rows
+}
+
+// Explain implements httpapi.Inspector.
+func (s *Service) Explain(ctx context.Context, id string) (client.Explanation, error) {
+	return s.explain(ctx, nil, id)
+}
+
+// ExplainTo implements httpapi.Inspector.
+func (s *Service) ExplainTo(ctx context.Context, viewer social.Identity, id string) (client.Explanation, error) {
+	return s.explain(ctx, &viewer, id)
+}
+
+func (s *Service) explain(ctx context.Context, viewer *social.Identity, id string) (client.Explanation, error) {
+	if s.cfg.Store.Ring() == nil {
+		return client.Explanation{}, store.ErrUnavailable
+	}
+	e := &explanation{Service: s, ctx: ctx, viewer: viewer, replica: map[causal.Replica]bool{}}
+	e.out = client.Explanation{
+		ID: id, Kind: "unknown", Verdict: []string{}, Places: []client.ExplainedPlace{},
+		Rows: []client.ExplainedRow{}, Replicas: map[string]string{},
+	}
+	first, second, isPair := strings.Cut(id, ":")
+	var err error
+	switch {
+	case isPair:
+		err = e.pair(first, second)
+	case strings.HasPrefix(id, "@"):
+		e.out.Kind = kindName
+		_, err = e.name(id)
+	default:
+		err = e.id(first)
+	}
+	if err != nil {
+		return client.Explanation{}, err
+	}
+	e.conclude()
+	return e.out, nil
+}
+
+// badID returns the error for an id that cannot be explained.
+func badID(id string) error {
+	return social.InvalidField("id", "%q is neither the id of a user or a post nor an @name; put a colon between a post and its reader, or a follower and whom it follows", id)
+}
+
+// look fetches rows from all nodes that may hold them, and merges them. The rows may be
+// in several partitions.
+func (e *explanation) look(keys ...store.Key) []mergedRow {
+	var out []mergedRow
+	for len(keys) > 0 {
+		p := e.cfg.Store.Ring().PartitionOf(keys[0].Slot)
+		here := slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return e.cfg.Store.Ring().PartitionOf(k.Slot) != p })
+		keys = slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return e.cfg.Store.Ring().PartitionOf(k.Slot) == p })
+		answers := e.gather(e.ctx, p, here)
+		e.place(p, here[0].Slot, answers)
+		for at, k := range here {
+			row := mergeHeld(k, at, answers)
+			if seen := e.sees(k); !seen || e.viewer != nil && !row.row.Exists() {
+				row = mergedRow{key: k} // as if it had never been
+			}
+			out = append(out, row)
+		}
+	}
+	e.rows = append(e.rows, out...)
+	return out
+}
+
+// sees reports whether the viewer may see a row, if it exists. It costs the same whether
+// or not it does.
+func (e *explanation) sees(k store.Key) bool {
+	if e.viewer == nil {
+		return true
+	}
+	owner, other, _ := schema.Split(k)
+	own := !e.viewer.Anonymous() && owner == e.viewer.User
+	switch k.Family {
+	case schema.FamilyUser, schema.FamilyName, schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyBroad:
+		return true // profiles, follows and their number are public
+	case schema.FamilyCredential, schema.FamilyMerged:
+		return own
+	case schema.FamilyPost:
+		return e.seesPost(owner)
+	case schema.FamilyAuthorPost:
+		return e.seesPost(other)
+	case schema.FamilyHome:
+		return own && e.seesPost(other)
+	}
+	return false
+}
+
+func (e *explanation) seesPost(id string) bool {
+	seen, err := e.cfg.Posts.Seen(e.ctx, *e.viewer, []string{id})
+	return err == nil && seen[0]
+}
+
+// place adds the holders of a partition to the explanation, once per partition.
+func (e *explanation) place(p store.Partition, slot store.Slot, answers []*held) {
+	if slices.ContainsFunc(e.out.Places, func(place client.ExplainedPlace) bool { return place.Partition == int(p) }) {
+		return
+	}
+	place := client.ExplainedPlace{Slot: int(slot), Partition: int(p), Holders: []client.ExplainedOwner{}}
+	for _, h := range answers {
+		if e.viewer != nil && h.Role == roleOther {
+			continue // that it holds something tells of a write
+		}
+		if place.Leader == "" && h.Role == roleOwner && h.Alive {
+			place.Leader = h.Node
+		}
+		holder := h.ExplainedOwner
+		if e.viewer != nil {
+			holder.Writes = 0
+		}
+		place.Holders = append(place.Holders, holder)
+	}
+	e.out.Places = append(e.out.Places, place)
+}
+
+// id explains the user or the post with an id.
+func (e *explanation) id(text string) error {
+	id := strings.ToUpper(text)
+	if _, ok := social.SlotOf(id); !ok {
+		return badID(text)
+	}
+	found := e.look(schema.User(id), schema.Credential(id), schema.Post(id))
+	switch {
+	case found[2].touched():
+		e.out.Kind = kindPost
+		if post, err := schema.DecodePost(id, found[2].row); err == nil {
+			e.look(schema.AuthorPost(post.Author, id))
+		}
+	case found[0].touched() || found[1].touched():
+		e.out.Kind = kindUser
+	}
+	return nil
+}
+
+// name explains a username, and returns the id of its user, or "" if there is none.
+func (e *explanation) name(ref string) (user string, err error) {
+	name := social.FoldName(strings.TrimPrefix(ref, "@"))
+	if name == "" || len(name) > store.MaxSort/2 {
+		return "", badID(ref)
+	}
+	claim, ok := e.look(schema.Name(name))[0].row.First()
+	if !ok {
+		return "", nil
+	}
+	user = string(claim.Value)
+	e.look(schema.User(user))
+	return user, nil
+}
+
+// ref resolves an id or an @name to an id.
+func (e *explanation) ref(text string) (string, error) {
+	if !strings.HasPrefix(text, "@") {
+		id := strings.ToUpper(text)
+		if _, ok := social.SlotOf(id); !ok {
+			return "", badID(text)
+		}
+		return id, nil
+	}
+	user, err := e.name(text)
+	if err == nil && user == "" {
+		missing := social.Errorf(social.NotFound, "no node that answers knows an account named %s; explain the name alone to see why", text)
+		missing.Field = "id"
+		return "", missing
+	}
+	return user, err
+}
+
+// pair explains a follow or a post's entry in a home timeline.
+func (e *explanation) pair(first, second string) error {
+	a, err := e.ref(first)
+	if err != nil {
+		return err
+	}
+	b, err := e.ref(second)
+	if err != nil {
+		return err
+	}
+	e.rows = nil // drop the rows that only resolved the names
+	post := e.look(schema.Post(a))[0]
+	if !post.touched() {
+		e.out.Kind, e.rows = kindFollow, nil
+		e.look(schema.Following(a, b), schema.Follower(b, a))
+		return nil
+	}
+	e.out.Kind = kindHome
+	if e.viewer != nil && e.viewer.User != b {
+		e.out.Verdict = append(e.out.Verdict, "what is in a home timeline is shown to its reader and to operators alone")
+		return nil
+	}
+	p, err := schema.DecodePost(a, post.row)
+	if err != nil {
+		e.look(schema.Home(b, a))
+		e.out.Verdict = append(e.out.Verdict, "the home timeline does not show it: the post is gone")
+		return nil
+	}
+	e.home(b, p)
+	return nil
+}
+
+// home explains whether a reader's home timeline shows a post. Whether one of the two
+// blocks or mutes the other is private, and left open.
+func (e *explanation) home(reader string, p social.Post) {
+	rows := e.look(schema.Home(reader, p.ID), schema.Merged(reader, p.Author), schema.Following(reader, p.Author),
+		schema.Follower(p.Author, reader), schema.Broad(p.Author))
+	written, merged, follows, broad := rows[0].row.Exists(), rows[1].row.Exists(), rows[2].row.Exists(), rows[4].row.Exists()
+	const (
+		shown  = "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: "
+		absent = "the home timeline does not show it: "
+		many   = "the author has so many followers that posts are not written to each home, but merged in whenever one is read"
+	)
+	var verdict string
+	switch {
+	case p.Author == reader && written:
+		verdict = "the home timeline shows it: it is the reader's own post"
+	case p.Visibility == social.Direct && !slices.Contains(p.Mentions, reader):
+		verdict = absent + "it is a direct post to others"
+	case p.Visibility != social.Direct && !follows:
+		verdict = absent + "the reader does not follow the author"
+	case written:
+		verdict = shown + "it was written to the home"
+	case merged:
+		verdict = shown + many
+	case broad:
+		verdict = absent + many + ", and this home does not merge the author yet: the leader of its partition sees to that, within seconds while it runs"
+	default:
+		verdict = absent + "it was not written to the home. That takes seconds at most while the leader of the author's partition runs; of the posts made before the follow, only the newest are written"
+	}
+	e.out.Verdict = append(e.out.Verdict, verdict)
+}
+
+// conclude adds the rows of which some node has a record, the nodes of their replicas,
+// and the verdict.
+func (e *explanation) conclude() {
+	key := e.cfg.DigestKey
+	for _, m := range e.rows {
+		if e.viewer == nil {
+			e.noteReplicas(m)
+		}
+		if m.touched() {
+			row := m.explain(key)
+			if e.viewer != nil {
+				row.Writes = outlined(row.Writes)
+			}
+			row.Partition = int(e.cfg.Store.Ring().PartitionOf(m.key.Slot))
+			e.out.Rows = append(e.out.Rows, row)
+		}
+	}
+	for _, m := range e.cfg.Store.View().Members() {
+		if e.replica[m.Replica] {
+			e.out.Replicas[m.Replica.String()] = string(m.Node)
+		}
+	}
+	e.judge()
+}
+
+// outlined returns the write by which a row exists, without what tells of other things: its
+// place among the writes to the partition, and whether contents are equal. The fields are
+// left out, since a post has some if it answers one that the viewer may not see.
+func outlined(writes []client.ExplainedWrite) []client.ExplainedWrite {
+	writes = slices.DeleteFunc(writes, func(w client.ExplainedWrite) bool { return w.What != theRow || w.Outcome != "wins" })
+	for i := range writes {
+		writes[i].Dot, writes[i].Time, writes[i].Bytes, writes[i].Digest = "", time.Time{}, 0, ""
+	}
+	return writes
+}
+
+func (e *explanation) noteReplicas(m mergedRow) {
+	for _, h := range m.copies {
+		row := h.rows[m.at]
+		for _, b := range row.Births {
+			e.replica[b.Dot.Replica] = true
+		}
+		for _, f := range row.Fields {
+			e.replica[f.Dot.Replica] = true
+		}
+	}
+}
+
+// judge writes the verdict: which rows exist, and why others do not.
+func (e *explanation) judge() {
+	say := func(format string, args ...any) { e.out.Verdict = append(e.out.Verdict, fmt.Sprintf(format, args...)) }
+	for _, m := range e.rows {
+		name := familyName(m.key.Family)
+		switch {
+		case m.row.Exists():
+			say("%s: it is there", name)
+		case m.touched():
+			say("%s: it was removed, or what it is written to has not come", name)
+		case e.mattersWhenMissing(m.key.Family):
+			say("%s: no node that answers has anything of it: it never was, was deleted everywhere, or is only on a node that does not answer", name)
+		}
+		e.judgeCopies(m, name, say)
+	}
+	for _, place := range e.out.Places {
+		e.judgePlace(place, say)
+	}
+}
+
+// mattersWhenMissing reports whether a missing row of the family is worth a statement.
+// Rows that were only fetched to find out the kind of an id are not.
+func (e *explanation) mattersWhenMissing(f store.Family) bool {
+	switch e.out.Kind {
+	case kindUser:
+		return f == schema.FamilyUser
+	case kindPost, kindHome: // a home has a verdict of its own
+		return f == schema.FamilyPost
+	}
+	return e.out.Kind != "unknown" || f != schema.FamilyCredential
+}
+
+// judgeCopies reports the owners whose copy of a row differs from the merged one.
+func (e *explanation) judgeCopies(m mergedRow, name string, say func(string, ...any)) {
+	if !m.touched() {
+		return
+	}
+	final := m.row.Append(nil)
+	kept, behind := true, []string{}
+	for _, h := range m.copies {
+		same := slices.Equal(h.rows[m.at].Append(nil), final)
+		kept = kept && (h.Role != roleOwner || h.rows[m.at].IsZero())
+		if h.Role == roleOwner && !same {
+			behind = append(behind, p2p.NodeID(h.Node).Short())
+		}
+	}
+	if len(behind) == 0 {
+		return
+	}
+	say("%s: not yet as it will be on %s: reads served there show an older state; owners compare within seconds, while they reach one another", name, strings.Join(behind, ", "))
+	if kept {
+		say("%s: no owner has it: another node keeps it until an owner can be reached, and readers do not see it before", name)
+	}
+}
+
+// judgePlace reports the holders of a partition that do not serve reads of it.
+func (e *explanation) judgePlace(place client.ExplainedPlace, say func(string, ...any)) {
+	answering := 0
+	for _, h := range place.Holders {
+		short := p2p.NodeID(h.Node).Short()
+		switch {
+		case !h.Answers:
+			say("partition %d: %s node %s does not answer: %s", place.Partition, h.Role, short, cmp.Or(h.Error, "no reason is known"))
+		case h.Role == roleOwner && !h.CaughtUp:
+			say("partition %d: node %s is catching up and passes reads on to the other owners", place.Partition, short)
+		case h.Role == roleOther:
+			say("partition %d: node %s is no owner but has %d writes of it: as a stand-in, or until the owners have proved theirs", place.Partition, short, h.Writes)
+		}
+		if h.Answers && h.Role == roleOwner {
+			answering++
+		}
+	}
+	if answering == 0 {
+		say("partition %d: no owner answers, so that it cannot be read: start the owners or fix the network to them", place.Partition)
+	}
+}

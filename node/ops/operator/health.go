@@ -1,0 +1,243 @@
+package operator
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"grapevine/node/client"
+	"grapevine/node/ops/health"
+	"grapevine/p2p"
+	"grapevine/store/replica"
+	"grapevine/store/ring"
+)
+
+// Health implements httpapi.Cluster.
+func (s *Service) Health(ctx context.Context) client.Health {
+	h := client.Health{
+		Status: client.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats,
+		StartedAt: s.cfg.Started.UTC(), UptimeSeconds: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
+		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []client.HealthProblem{},
+		Transfers: []client.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),
+	}
+	status := s.cfg.Store.Status()
+	waits := map[p2p.NodeID]int{}
+	unserved := 0
+	for _, p := range status {
+		s.count(&h, p)
+		for _, id := range p.HeldBack {
+			waits[id]++
+		}
+		if p.Hint && p.Leader == "" {
+			unserved++
+		}
+	}
+	totals := s.cfg.Store.Totals()
+	h.Kept.HintBytes, h.Kept.MovedBytes = totals.HintBytes, totals.MovedBytes
+	h.Stability = client.Stability{LogEntries: totals.LogEntries, Marks: totals.Marks, WaitsFor: s.waitsFor(waits)}
+	s.judge(&h, s.down(status, waits), unserved)
+	return h
+}
+
+// name returns what people call this node.
+func (s *Service) name(ctx context.Context) string {
+	for _, m := range s.Members(ctx) {
+		if m.Self {
+			return m.Name
+		}
+	}
+	return ""
+}
+
+// ringState returns this node's state in the ring, or "" if it is not a member, as an edge
+// node.
+func (s *Service) ringState() string {
+	if view := s.cfg.Store.View(); view != nil {
+		if m, ok := view.Member(s.self()); ok && !(s.cfg.Edge && m.State == ring.Gone) {
+			return m.State.String()
+		}
+	}
+	return ""
+}
+
+// count adds this node's state of one partition to h.
+func (s *Service) count(h *client.Health, p replica.PartitionStatus) {
+	if p.Hint {
+		h.Kept.Hints++
+	}
+	if p.Moved {
+		h.Kept.Moved++
+	}
+	if p.Transfer != nil {
+		h.Transfers = append(h.Transfers, transfer(p))
+	}
+	self := s.self()
+	if slices.Contains(p.Coming, self) {
+		h.Partitions.Coming++
+		if p.CaughtUp {
+			h.Partitions.ComingCaughtUp++
+		}
+	}
+	if !slices.Contains(p.Owners, self) {
+		return
+	}
+	h.Partitions.Owned++
+	if p.CaughtUp {
+		h.Partitions.CaughtUp++
+	}
+	if slices.ContainsFunc(p.Owners, s.isDown) {
+		h.Partitions.UnderReplicated++
+	}
+}
+
+func (s *Service) isDown(id p2p.NodeID) bool { return !s.cfg.Members.Alive(id) }
+
+func (s *Service) waitsFor(waits map[p2p.NodeID]int) []client.WaitsFor {
+	out := make([]client.WaitsFor, 0, len(waits))
+	for _, id := range slices.Sorted(maps.Keys(waits)) {
+		out = append(out, client.WaitsFor{Node: string(id), Alive: !s.isDown(id), Partitions: waits[id]})
+	}
+	return out
+}
+
+// absence describes how a node that is down affects this one.
+type absence struct {
+	node    p2p.NodeID
+	owner   bool // it owns partitions that this node owns too
+	awaited bool // writes wait for its confirmation
+	heir    bool // this node leaves, and it is to take over
+}
+
+// down returns the nodes that are down and whose absence affects this node.
+func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]int) []absence {
+	missed, leaves := map[p2p.NodeID]*absence{}, s.ringState() == ring.Leaving.String()
+	note := func(id p2p.NodeID) *absence {
+		if missed[id] == nil {
+			missed[id] = &absence{node: id}
+		}
+		return missed[id]
+	}
+	for _, p := range status {
+		if !slices.Contains(p.Owners, s.self()) {
+			continue
+		}
+		for _, o := range p.Owners {
+			if s.isDown(o) {
+				note(o).owner = true
+			}
+		}
+		for _, o := range p.Coming {
+			if leaves && s.isDown(o) {
+				note(o).heir = true
+			}
+		}
+	}
+	for id := range waits {
+		if s.isDown(id) {
+			note(id).awaited = true
+		}
+	}
+	out := make([]absence, 0, len(missed))
+	for _, id := range slices.Sorted(maps.Keys(missed)) {
+		out = append(out, *missed[id])
+	}
+	return out
+}
+
+// problem returns the absence as a health problem. The text has no numbers, so that all
+// affected nodes report the same one.
+func (a absence) problem() client.HealthProblem {
+	var why []string
+	if a.owner {
+		why = append(why, "its copies are missing")
+	}
+	if a.heir {
+		why = append(why, health.HoldsUp)
+	}
+	if a.awaited {
+		why = append(why, "the log of writes and the delete markers wait for it")
+	}
+	short := a.node.Short()
+	return client.HealthProblem{
+		What: health.Down(short, why...),
+		Do:   fmt.Sprintf("start it or fix the network to it; if it will never return, run `grapevine forget %s --secret-file FILE`, so that the others restore its copies", short),
+	}
+}
+
+// judge adds the node's problems to h, and sets its status by the worst of them.
+func (s *Service) judge(h *client.Health, down []absence, unserved int) {
+	worse := func(status string, p client.HealthProblem) {
+		p.Severity = status
+		h.Problems = append(h.Problems, p)
+		if h.Status != client.HealthFailing {
+			h.Status = status
+		}
+	}
+	if r := h.Readiness; !r.Ready && r.Reason != leaving && r.Reason != left && r.Reason != draining {
+		worse(client.HealthDegraded, client.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn()})
+	}
+	if s.cfg.Edge && h.RingState != "" {
+		worse(client.HealthDegraded, client.HealthProblem{
+			What: "this node was told to be an edge node, but it is a member of the ring and holds data",
+			Do:   "have it leave with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
+		})
+	}
+	if behind := h.Partitions.Owned - h.Partitions.CaughtUp; behind > 0 {
+		worse(client.HealthDegraded, client.HealthProblem{
+			What: fmt.Sprintf("%d of %d partitions are catching up", behind, h.Partitions.Owned),
+			Do:   "wait until they are equal",
+		})
+	}
+	for _, a := range down {
+		worse(client.HealthDegraded, a.problem())
+	}
+	if unserved > 0 {
+		worse(client.HealthDegraded, client.HealthProblem{
+			What: health.Unserved(unserved),
+			Do:   "start the owners or fix the network to them; they then receive the writes by themselves",
+		})
+	}
+	if s.alone() && !s.unjoined() {
+		worse(client.HealthDegraded, client.HealthProblem{
+			What: "this node is alone in its cluster, although --join names others",
+			Do:   "all others have left or were forgotten: start more nodes with --join and this one's address; to run it alone, start it without --join",
+		})
+	}
+	for _, p := range s.cfg.Problems() {
+		worse(p.Severity, p)
+	}
+	if h.Engine.ReadOnly {
+		worse(client.HealthFailing, client.HealthProblem{What: "the disk is nearly full: this node takes no writes", Do: "free space in the file system of --data"})
+	}
+}
+
+// alone reports whether the node was told to join others but is the only member of its
+// ring.
+func (s *Service) alone() bool {
+	view := s.cfg.Store.View()
+	return view != nil && !slices.ContainsFunc(view.Members(), func(m ring.Member) bool {
+		return m.Node != s.self() && m.State != ring.Gone
+	}) && s.cfg.Joins()
+}
+
+// unjoined reports whether the node was told to join others but started a cluster of its
+// own, in which nobody else has ever been.
+func (s *Service) unjoined() bool {
+	view := s.cfg.Store.View()
+	return view != nil && len(view.Members()) == 1 && view.Members()[0].Node == s.self() && s.cfg.Joins()
+}
+
+// wayIn returns what to do about a node that is not ready.
+func (s *Service) wayIn() string {
+	if !s.unjoined() {
+		return "wait; if this stays, check that the nodes of --join are running and can be reached"
+	}
+	other := "HOST:PORT of a node of the cluster that is meant"
+	for _, m := range s.cfg.Members.Members() {
+		if m.Alive && m.ID != s.self() {
+			other = m.Addrs.Gossip
+		}
+	}
+	return fmt.Sprintf("start it with an empty --data and --join %s, which leaves behind what it has taken in since; to keep its cluster, start it without --join", other)
+}

@@ -1,0 +1,152 @@
+package operator
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+const (
+	// heatWindow is the length of a counting window. The results cover the current window
+	// and the one before it.
+	heatWindow = 30 * time.Second
+	// heatKeys bounds the keys that are counted in a window. A key with more than
+	// 1/heatKeys of all writes is always among them.
+	heatKeys = 256
+	// heatTold bounds the partitions and the keys that are returned.
+	heatTold = 10
+)
+
+// Heat counts the writes that this node coordinates, by partition and by key.
+type Heat struct {
+	mu           sync.Mutex
+	present, old *heatCount
+}
+
+// heatCount is one window. Its keys are counted by Space-Saving (Metwally, Agrawal
+// and El Abbadi, "Efficient Computation of Frequent and Top-k Elements", 2005).
+type heatCount struct {
+	since      time.Time // by the monotonic clock
+	partitions map[store.Partition]int
+	keys       map[heatKey]heatTally
+	floor      int // no key has fewer writes, so the search for the fewest can end at one that has as many
+}
+
+// heatKey stands for all rows of one family that belong to one owner. The second half of
+// a row's key is not stored: it would reveal who blocks whom.
+type heatKey struct {
+	family    store.Family
+	owner     string
+	partition store.Partition
+}
+
+type heatTally struct{ writes, over int }
+
+// NewHeat returns a Heat that has counted nothing.
+func NewHeat() *Heat { return &Heat{present: newHeatCount()} }
+
+func newHeatCount() *heatCount {
+	return &heatCount{since: time.Now(), partitions: map[store.Partition]int{}, keys: map[heatKey]heatTally{}}
+}
+
+// Note records one write.
+func (h *Heat) Note(p store.Partition, rows []store.Entry) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.turn()
+	h.present.partitions[p]++
+	for len(rows) > 0 {
+		k, n := rows[0].Key, 1 // the entries of a home come one after another
+		owner, _, _ := strings.Cut(k.Sort, "/")
+		for under := owner + "/"; n < len(rows) && rows[n].Key.Family == k.Family && strings.HasPrefix(rows[n].Key.Sort, under); {
+			n++
+		}
+		once := k.Family == schema.FamilyPost && rows[0].Row.Exists() // a new post would only push out what may be hot
+		if rows = rows[n:]; !once && !schema.KindOf(k.Family).IsPrivate() {
+			h.present.count(heatKey{k.Family, owner, p}, n)
+		}
+	}
+}
+
+// turn starts a new window if the current one is over.
+func (h *Heat) turn() {
+	age := time.Since(h.present.since)
+	if age < heatWindow {
+		return
+	}
+	h.old = h.present
+	if age >= 2*heatWindow {
+		h.old = nil // there were no writes in the preceding window
+	}
+	h.present = newHeatCount()
+}
+
+// count increments the counter of a key. If the table is full, the key replaces the one
+// with the fewest writes.
+func (c *heatCount) count(k heatKey, writes int) {
+	t, known := c.keys[k]
+	if !known && len(c.keys) >= heatKeys {
+		var least heatKey
+		fewest := heatTally{writes: -1}
+		for key, tally := range c.keys {
+			if fewest.writes < 0 || tally.writes < fewest.writes {
+				least, fewest = key, tally
+			}
+			if fewest.writes == c.floor {
+				break
+			}
+		}
+		c.floor = fewest.writes
+		delete(c.keys, least)
+		t = heatTally{writes: fewest.writes, over: fewest.writes}
+	}
+	t.writes += writes
+	c.keys[k] = t
+}
+
+// told returns the hottest partitions and keys.
+func (h *Heat) told() client.Hot {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.turn()
+	partitions, keys := map[store.Partition]int{}, map[heatKey]heatTally{}
+	out := client.Hot{Partitions: []client.HotPartition{}, Keys: []client.HotKey{}, Seconds: time.Since(h.present.since).Seconds()}
+	for _, c := range []*heatCount{h.present, h.old} {
+		if c == nil {
+			continue
+		}
+		out.Seconds = time.Since(c.since).Seconds()
+		for p, n := range c.partitions {
+			partitions[p] += n
+		}
+		for k, t := range c.keys {
+			keys[k] = heatTally{keys[k].writes + t.writes, keys[k].over + t.over}
+		}
+	}
+	for p, n := range partitions {
+		out.Partitions = append(out.Partitions, client.HotPartition{Partition: int(p), Writes: n})
+	}
+	for k, t := range keys {
+		out.Keys = append(out.Keys, client.HotKey{
+			Kind: familyName(k.family), Owner: k.owner, Partition: int(k.partition), Writes: t.writes, Over: t.over,
+		})
+	}
+	out.Partitions = hottest(out.Partitions, func(a, b client.HotPartition) int {
+		return cmp.Or(b.Writes-a.Writes, a.Partition-b.Partition)
+	})
+	out.Keys = hottest(out.Keys, func(a, b client.HotKey) int {
+		return cmp.Or(b.Writes-a.Writes, cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Kind, b.Kind))
+	})
+	return out
+}
+
+func hottest[T any](list []T, order func(a, b T) int) []T {
+	slices.SortFunc(list, order)
+	return list[:min(len(list), heatTold)]
+}

@@ -1,0 +1,114 @@
+// Package operator is what operators see of a cluster and do to it: its members and the
+// ring, the state of the copies, health and load of each node, where a thing is stored and
+// why, changes to the ring, and backups.
+//
+// A node answers for itself. For what only others know, it asks them over the streams
+// between nodes, so that one node is enough to look at them all.
+package operator
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/node/client"
+	"grapevine/node/ops/history"
+	"grapevine/p2p"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/replica"
+	"grapevine/store/ring"
+)
+
+// Config is what a Service reads of its node. All fields but History are required.
+type Config struct {
+	Store     replicas
+	Engine    interface{ Stats() store.EngineStats }
+	Transport p2p.Transport
+	Members   p2p.Members
+	// Posts tells which posts a viewer may see.
+	Posts interface {
+		Seen(ctx context.Context, viewer social.Identity, ids []string) ([]bool, error)
+	}
+	// Reachable reports whether there is a connection to a peer.
+	Reachable func(p2p.NodeID) bool
+	// Draining and Stopping report whether the node is about to stop, and whether it has
+	// stopped to serve.
+	Draining, Stopping func() bool
+	// Heat counts the writes that the node coordinates.
+	Heat *Heat
+
+	Version string // of the build
+	Formats client.Formats
+	Started time.Time
+	// Joins reports whether the node was told to join others.
+	Joins func() bool
+	// Edge means that the node was told to keep no data.
+	Edge bool
+	// Admin is the URL at which the node answers operators; "" means that of the API.
+	Admin string
+	// Settings are the names of the settings in use that all nodes should have or none.
+	Settings []string
+	// History is the file in which the node remembers its past; "" means in memory.
+	History string
+	// Problems returns what else is wrong with the node.
+	Problems func() []client.HealthProblem
+	// DigestKey keys the digests of what is explained; all nodes have the same.
+	DigestKey []byte
+
+	Now     func() time.Time
+	Log     *slog.Logger
+	Metrics *prometheus.Registry // also read, for the load
+	Usage   prometheus.Gatherers // of the process, for the same; may be nil
+}
+
+// replicas is the part of the replicated store that operators see and control.
+type replicas interface {
+	View() *ring.View
+	Ring() *ring.Ring
+	Active() bool
+	Status() []replica.PartitionStatus
+	Totals() replica.Totals
+	Lags(p store.Partition) bool
+	Digest(p store.Partition) (digest uint64, rows int, err error)
+	Held(p store.Partition, keys []store.Key) ([]crdt.Row, *causal.Vector, error)
+	Leave() error
+	Forget(id p2p.NodeID) error
+	Repair()
+}
+
+// Service answers operators about one node and, through it, about the others.
+type Service struct {
+	cfg       Config
+	links     *links
+	standings *standings
+	statuses  statuses
+	past      *history.History
+	load      atomic.Pointer[client.LoadEstimate] // nil before the first estimate
+}
+
+// New returns a Service, and answers those of other nodes from now on.
+func New(cfg Config) *Service {
+	s := &Service{
+		cfg: cfg, standings: newStandings(cfg.Transport),
+		links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statuses: statuses{turn: make(chan struct{}, 1)},
+	}
+	cfg.Metrics.MustRegister(nodeMetrics{s}, loadMetrics{s})
+	cfg.Transport.Handle(protoStanding, s.answerStanding)
+	cfg.Transport.Handle(protoClock, s.answerClock)
+	cfg.Transport.Handle(protoHeld, s.answerHeld)
+	cfg.Transport.Handle(protoReport, s.answerReport)
+	cfg.Transport.Handle(protoReportOf, s.answerReportOf)
+	s.past = s.newPast()
+	cfg.Transport.Handle(protoHistory, s.answerHistory)
+	cfg.Transport.Handle(protoOthers, s.answerOthers)
+	cfg.Transport.Handle(protoEvents, s.answerEvents)
+	return s
+}
+
+func (s *Service) self() p2p.NodeID { return s.cfg.Transport.Self() }

@@ -1,0 +1,273 @@
+package operator
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/node/client"
+	"grapevine/node/ops/health"
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+const (
+	// protoReport asks a node for its report: a byte of flags -> a report in JSON.
+	protoReport = "node/report"
+	// protoReportOf asks a node for the report of another: a byte of flags and an id -> a
+	// report in JSON.
+	protoReportOf = "node/report/of"
+	// reportTimeout bounds the wait for a node's report, and digestTimeout the wait for
+	// one with digests of all rows.
+	reportTimeout = 2 * time.Second
+	digestTimeout = 8 * time.Second
+	// aroundTimeout bounds the wait for the reports of nodes that only others reach.
+	aroundTimeout = time.Second
+	// reportsAtOnce bounds the concurrent requests.
+	reportsAtOnce = 16
+)
+
+// The flags of a request for a report.
+const (
+	wantPartitions byte = 1 << iota
+	wantDigests
+	wantOutline // what everybody may know; earlier builds send more
+)
+
+// Overview implements httpapi.Inspector.
+func (s *Service) Overview(ctx context.Context, partitions, digest bool) (client.Overview, error) {
+	var wish byte
+	wait := reportTimeout
+	if partitions {
+		wish |= wantPartitions
+	}
+	if digest {
+		wish, wait = wish|wantPartitions|wantDigests, digestTimeout
+	}
+	return s.overview(ctx, wish, wait), nil
+}
+
+// overview collects the reports of all members.
+func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) client.Overview {
+	members := slices.DeleteFunc(s.Members(ctx), func(m client.Member) bool {
+		return m.RingState == health.Gone || !health.Counts(m) && !m.Alive && !m.Self
+	})
+	reports := s.reports(ctx, members, wish, wait)
+	out := client.Overview{
+		Node: string(s.self()), At: s.cfg.Now().UTC(), Ring: s.Ring(ctx), Owners: s.places(members),
+		Nodes: make([]client.NodeReport, 0, len(reports)),
+	}
+	sight := health.Sight{Ring: out.Ring, Owners: s.owners()}
+	for _, r := range reports {
+		if wish&wantOutline != 0 {
+			r = outlineReport(r)
+		}
+		out.Nodes = append(out.Nodes, r.NodeReport)
+		sight.Nodes = append(sight.Nodes, r.view())
+	}
+	out.Verdict, out.Lacking = health.Of(sight), lacking(sight, out.Owners, members)
+	return out
+}
+
+// lacking lists the partitions of which an owner has no whole copy.
+func lacking(sight health.Sight, owners [][]int, members []client.Member) []client.Lack {
+	out := []client.Lack{}
+	for p, nodes := range owners {
+		without := slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return sight.Holds(members[n].ID, p) })
+		if len(without) > 0 {
+			out = append(out, client.Lack{Partition: p, Nodes: without})
+		}
+	}
+	return out
+}
+
+// reports fetches the reports of members, in their order.
+func (s *Service) reports(ctx context.Context, members []client.Member, wish byte, wait time.Duration) []report {
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	out := make([]report, len(members))
+	var all errgroup.Group
+	all.SetLimit(reportsAtOnce)
+	for n, m := range members {
+		all.Go(func() error {
+			out[n] = s.reportOf(ctx, m, wish)
+			return nil
+		})
+	}
+	_ = all.Wait() // errors are in the reports
+	s.reportsAround(ctx, out, wish)
+	return out
+}
+
+// reportsAround asks others for the reports of members that this node does not reach, and
+// they do.
+func (s *Service) reportsAround(ctx context.Context, reports []report, wish byte) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), aroundTimeout)
+	defer cancel()
+	var all errgroup.Group
+	all.SetLimit(reportsAtOnce)
+	direct := slices.Clone(reports)
+	for n, r := range direct {
+		if r.Health != nil {
+			continue
+		}
+		id := r.Member.ID
+		all.Go(func() error {
+			for _, by := range direct {
+				reaches := slices.ContainsFunc(by.Sees, func(c health.Contact) bool { return c.ID == id && c.Alive && c.Reachable })
+				if !reaches || by.Member.Self {
+					continue
+				}
+				var around report
+				reply, err := s.cfg.Transport.Call(ctx, p2p.NodeID(by.Member.ID), protoReportOf, append([]byte{wish}, id...))
+				if err == nil && json.Unmarshal(reply, &around) == nil {
+					around.Member = r.Member
+					reports[n] = around
+					return nil
+				}
+			}
+			return nil
+		})
+	}
+	_ = all.Wait() // without an answer, the first error stands
+}
+
+// answerReportOf is the handler of protoReportOf.
+func (s *Service) answerReportOf(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	if len(request) < 2 || !slices.ContainsFunc(s.Members(ctx), func(m client.Member) bool { return m.ID == string(request[1:]) }) {
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "no member has this id"}
+	}
+	return s.cfg.Transport.Call(ctx, p2p.NodeID(request[1:]), protoReport, request[:1])
+}
+
+// report is a node's description of itself for an overview: the part that the console
+// shows, and the part that only the verdict needs.
+type report struct {
+	client.NodeReport
+	Cluster string `json:"cluster,omitempty"`
+	Digest  string `json:"ring_digest,omitempty"`
+	Whole   []byte `json:"whole,omitempty"` // a standing; nil from earlier builds
+}
+
+// view returns the input for the verdict.
+func (r report) view() health.View {
+	v := health.ViewOf(r.NodeReport)
+	v.Cluster, v.Digest = r.Cluster, r.Digest
+	for p := range store.Partition(8 * len(r.Whole)) {
+		v.Whole = append(v.Whole, standing(r.Whole).has(p))
+	}
+	return v
+}
+
+// reportOf fetches the report of one member.
+func (s *Service) reportOf(ctx context.Context, m client.Member, wish byte) report {
+	var r report
+	var err error
+	if m.Self {
+		r, err = s.report(ctx, wish)
+	} else if !m.Alive {
+		err = errors.New("it does not answer the failure detector")
+	} else {
+		var reply []byte
+		if reply, err = s.cfg.Transport.Call(ctx, p2p.NodeID(m.ID), protoReport, []byte{wish}); err == nil {
+			err = json.Unmarshal(reply, &r)
+		}
+		if err != nil {
+			err = fmt.Errorf("it does not answer over the streams that data goes over: %w", err)
+		}
+	}
+	if err != nil {
+		return report{NodeReport: client.NodeReport{Member: m, Error: err.Error()}}
+	}
+	r.Member = m
+	return r
+}
+
+// answerReport is the handler of protoReport.
+func (s *Service) answerReport(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	if len(request) != 1 {
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+	}
+	r, err := s.report(ctx, request[0])
+	if err != nil {
+		return nil, &p2p.RemoteError{Code: "unavailable", Message: err.Error()}
+	}
+	return json.Marshal(r)
+}
+
+func (s *Service) report(ctx context.Context, wish byte) (report, error) {
+	load, err := s.Load(ctx)
+	if err != nil {
+		return report{}, err
+	}
+	own, ring := s.Health(ctx), s.Ring(ctx)
+	r := report{
+		NodeReport: client.NodeReport{
+			Health: &own, Load: &load, Rates: s.past.Latest(), Settings: &client.NodeSettings{Common: s.cfg.Settings, Admin: s.cfg.Admin},
+			Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
+		},
+		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.whole(),
+	}
+	if wish&wantOutline == 0 {
+		links := s.Links(ctx)
+		r.Links = &links
+	}
+	if wish&wantPartitions == 0 {
+		return r, nil
+	}
+	all, err := s.Partitions(ctx, wish&wantDigests != 0)
+	if err != nil {
+		return r, err
+	}
+	for _, p := range all {
+		if p.Local {
+			r.Held = append(r.Held, client.HeldPartition{
+				ID: p.ID, CaughtUp: p.CaughtUp, Rows: p.Rows, Bytes: p.Bytes, Log: p.Log, Vector: p.Vector, Digest: p.Digest,
+			})
+		}
+	}
+	return r, nil
+}
+
+// rows counts the rows of the partitions that the node owns.
+func (s *Service) rows() (n int) {
+	for _, p := range s.cfg.Store.Status() {
+		if slices.Contains(p.Owners, s.self()) {
+			n += p.Rows
+		}
+	}
+	return n
+}
+
+// owners returns the owners of each partition, the first owner first.
+func (s *Service) owners() [][]string {
+	var out [][]string
+	for _, p := range s.cfg.Store.Status() {
+		out = append(out, texts(p.Owners))
+	}
+	return out
+}
+
+// places returns the owners of each partition as indexes into members.
+func (s *Service) places(members []client.Member) [][]int {
+	at := map[string]int{}
+	for n, m := range members {
+		at[m.ID] = n
+	}
+	out := [][]int{}
+	for _, ids := range s.owners() {
+		owners := make([]int, 0, len(ids))
+		for _, id := range ids {
+			if n, ok := at[id]; ok {
+				owners = append(owners, n)
+			}
+		}
+		out = append(out, owners)
+	}
+	return out
+}

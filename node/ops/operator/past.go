@@ -1,0 +1,162 @@
+package operator
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/node/client"
+	"grapevine/node/ops/health"
+	"grapevine/node/ops/history"
+	"grapevine/p2p"
+)
+
+const (
+	// protoHistory asks a node for its past load: a pastQuestion -> a client.NodeHistory,
+	// both in JSON.
+	protoHistory = "node/ops/history"
+	// protoOthers asks a node for what it remembers of the load of others: a pastQuestion ->
+	// a list of client.NodeHistory, both in JSON.
+	protoOthers = "node/ops/history/others"
+	// protoEvents asks a node what it saw happen: nothing -> a list of client.Event in JSON.
+	protoEvents = "node/events"
+)
+
+type pastQuestion struct {
+	Span  string    `json:"span"`
+	After time.Time `json:"after"`
+	Of    []string  `json:"of,omitempty"` // ids of nodes, for protoOthers
+}
+
+// newPast returns what this node remembers.
+func (s *Service) newPast() *history.History {
+	return history.New(history.Config{
+		Node: string(s.self()), Load: s.Load, Members: s.Members, Updates: s.cfg.Members.Updates,
+		Problems: s.ownProblems, Ask: s.askHistory, File: s.cfg.History, Now: s.cfg.Now, Log: s.cfg.Log,
+	})
+}
+
+// Record remembers the load of this node and what it sees happen, until ctx ends.
+func (s *Service) Record(ctx context.Context) { s.past.Run(ctx) }
+
+// ownProblems returns the problems of this node, without that others are down.
+func (s *Service) ownProblems(ctx context.Context) []client.HealthProblem {
+	members := s.Members(ctx)
+	return slices.DeleteFunc(s.Health(ctx).Problems, func(p client.HealthProblem) bool {
+		return slices.ContainsFunc(members, func(m client.Member) bool { return strings.HasPrefix(p.What, health.Down(m.Short)) })
+	})
+}
+
+// askHistory asks another node for its past load.
+func (s *Service) askHistory(ctx context.Context, node, span string, after time.Time) (out client.NodeHistory, err error) {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	question, _ := json.Marshal(pastQuestion{Span: span, After: after}) // cannot fail
+	reply, err := s.cfg.Transport.Call(ctx, p2p.NodeID(node), protoHistory, question)
+	if err != nil {
+		return out, err
+	}
+	return out, json.Unmarshal(reply, &out)
+}
+
+func (s *Service) answerHistory(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	return answerPast(request, func(q pastQuestion) any { return s.past.Load(q.Span, q.After) })
+}
+
+func (s *Service) answerOthers(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
+	return answerPast(request, func(q pastQuestion) any { return s.past.Others(q.Of, q.Span, q.After) })
+}
+
+func answerPast(request []byte, answer func(pastQuestion) any) ([]byte, error) {
+	var q pastQuestion
+	if err := json.Unmarshal(request, &q); err != nil {
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+	}
+	return json.Marshal(answer(q))
+}
+
+func (s *Service) answerEvents(context.Context, p2p.NodeID, []byte) ([]byte, error) {
+	return json.Marshal(s.past.Events())
+}
+
+// History implements httpapi.Inspector.
+func (s *Service) History(ctx context.Context, span string, after time.Time) client.History {
+	out := client.History{Span: span, StepSeconds: int(history.Step(span) / time.Second), Nodes: []client.NodeHistory{}}
+	silent := pastQuestion{Span: span, After: after}
+	question, _ := json.Marshal(silent) // cannot fail
+	for _, a := range askAll[client.NodeHistory](ctx, s, protoHistory, question) {
+		if a.err != nil {
+			a.said = client.NodeHistory{Error: a.err.Error(), At: []int64{}, Figures: map[string][]float64{}}
+			silent.Of = append(silent.Of, a.member.ID)
+		}
+		a.said.Node = a.member.ID
+		out.Nodes = append(out.Nodes, a.said)
+	}
+	if len(silent.Of) > 0 {
+		s.recall(ctx, silent, out.Nodes)
+	}
+	return out
+}
+
+// recall adds what the others remember of nodes that do not answer.
+func (s *Service) recall(ctx context.Context, silent pastQuestion, nodes []client.NodeHistory) {
+	question, _ := json.Marshal(silent) // cannot fail
+	for _, a := range askAll[[]client.NodeHistory](ctx, s, protoOthers, question) {
+		for _, past := range a.said {
+			i := slices.IndexFunc(nodes, func(n client.NodeHistory) bool { return n.Node == past.Node })
+			if i >= 0 && nodes[i].Error != "" && len(past.At) > len(nodes[i].At) {
+				nodes[i].At, nodes[i].Figures = past.At, past.Figures
+			}
+		}
+	}
+}
+
+// Events implements httpapi.Inspector.
+func (s *Service) Events(ctx context.Context) []client.Event {
+	out := []client.Event{}
+	for _, a := range askAll[[]client.Event](ctx, s, protoEvents, nil) {
+		out = append(out, a.said...)
+	}
+	slices.SortStableFunc(out, func(a, b client.Event) int { return b.At.Compare(a.At) })
+	return out
+}
+
+// answer is what a member said, or why it did not.
+type answer[T any] struct {
+	member client.Member
+	said   T
+	err    error
+}
+
+// askAll asks all members, this node too, and returns their answers in the order of ids.
+func askAll[T any](ctx context.Context, s *Service, protocol string, question []byte) []answer[T] {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	members := slices.DeleteFunc(s.Members(ctx), func(m client.Member) bool { return m.RingState == health.Gone })
+	out := make([]answer[T], len(members))
+	var all errgroup.Group
+	all.SetLimit(reportsAtOnce)
+	for i, m := range members {
+		a := &out[i]
+		a.member = m
+		if !m.Alive && !m.Self {
+			a.err = errors.New("it does not answer the failure detector")
+			continue
+		}
+		all.Go(func() error {
+			reply, err := s.cfg.Transport.Call(ctx, p2p.NodeID(m.ID), protocol, question)
+			if err == nil {
+				err = json.Unmarshal(reply, &a.said)
+			}
+			a.err = err
+			return nil
+		})
+	}
+	_ = all.Wait() // errors are in the answers
+	return out
+}

@@ -1,0 +1,195 @@
+// Package builtin does for an account what its client need not wait for: it publishes posts
+// at their time, and makes exports and imports of any size. Each is a job in a queue of the
+// account, so it outlives the node that took it, and is watched, repeated and deleted like other jobs.
+package builtin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
+	"grapevine/services/posts"
+	"grapevine/services/social"
+	"grapevine/services/takeout"
+	"grapevine/store"
+)
+
+// Jobs is what the service needs of services/jobs.
+type Jobs interface {
+	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
+	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
+}
+
+// Service orders jobs, and does them. All its fields are required. It is safe for concurrent use.
+type Service struct {
+	Jobs    Jobs
+	Posts   *posts.Service
+	Takeout *takeout.Service
+	Files   *files.Service
+	// Hold keeps a post for the moderators.
+	Hold func(context.Context, social.Identity, social.NewPost) (social.Job, error)
+	Now  func() time.Time
+}
+
+func (s *Service) order(ctx context.Context, who social.Identity, job social.NewJob, payload any, files ...string) (_ social.Job, err error) {
+	if job.Payload, err = social.JSON(payload); err != nil {
+		return social.Job{}, fmt.Errorf("encode a job for %s: %w", job.Queue, err)
+	}
+	return s.Jobs.Order(ctx, who, job, files)
+}
+
+// lateness is how far in the past the time of a post may be: clocks differ, and requests are repeated.
+const lateness = time.Minute
+
+// Schedule has a post published at a time. It is refused now if it could not be published now.
+func (s *Service) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
+	if wait := at.Sub(s.Now()); wait < -lateness || wait > social.MaxJobDelay {
+		return social.Job{}, social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
+	}
+	if err := s.Posts.Check(ctx, who, n, at); err != nil && !errors.Is(err, social.ErrReview) {
+		return social.Job{}, err
+	}
+	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, n, n.Media...)
+}
+
+// Publish does a job of Schedule.
+func (s *Service) Publish(ctx context.Context, who social.Identity, job social.LeasedJob) (any, error) {
+	d := social.NewPost{Key: "\x00" + job.ID} // no client can send it; a second attempt finds the post of the first
+	if err := json.Unmarshal(job.Payload, &d); err != nil {
+		return nil, fmt.Errorf("job %s: %w", job.ID, err)
+	}
+	p, err := s.Posts.Create(ctx, who, d)
+	if errors.Is(err, social.ErrReview) {
+		held, err := s.Hold(ctx, who, d)
+		return map[string]string{"held": held.ID}, err
+	}
+	return map[string]string{"post": p.ID}, err
+}
+
+// StartExport has the account of who, which ref must name, exported to a file. If an export waits
+// already, it returns that.
+func (s *Service) StartExport(ctx context.Context, who social.Identity, ref string) (social.Job, error) {
+	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
+		return social.Job{}, err
+	}
+	return s.order(ctx, who, social.NewJob{Queue: social.ExportsQueue, Key: "export"}, struct{}{})
+}
+
+// exported is the result of a job that exports an account. Nothing keeps the file, so it goes
+// after a day, as the job does.
+type exported struct {
+	File string `json:"file"`
+	Size int64  `json:"size"`
+}
+
+// Export does a job of StartExport.
+func (s *Service) Export(ctx context.Context, who social.Identity, _ social.LeasedJob) (any, error) {
+	r, w := io.Pipe()
+	var (
+		f       files.File
+		failed  error
+		keeping sync.WaitGroup
+	)
+	keeping.Go(func() {
+		f, failed = s.Files.Create(ctx, who.User, r, math.MaxInt64)
+		r.CloseWithError(failed)
+	})
+	defer w.CloseWithError(io.ErrUnexpectedEOF) // should the export panic
+	w.CloseWithError(s.Takeout.Export(ctx, w, who, who.User))
+	keeping.Wait()
+	return exported{f.ID, f.Size}, failed
+}
+
+// OpenExport opens the file that a job of StartExport has made, and returns its id, too. It fails
+// with Conflict if the job is not done.
+func (s *Service) OpenExport(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
+	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
+		return nil, "", err
+	}
+	j, err := s.Jobs.Get(ctx, who, job)
+	if err == nil && j.State != social.JobDone { // another node may have said that it is
+		if known, err := s.Jobs.Get(schema.Everyone(ctx), who, job); err == nil {
+			j = known
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, "", err
+	case j.Queue != social.ExportsQueue:
+		return nil, "", social.Errorf(social.NotFound, "you have no export %.40q", job)
+	case j.State != social.JobDone:
+		return nil, "", social.Errorf(social.Conflict, "the export is not done; GET /v1/jobs/%s says how it stands", j.ID)
+	}
+	var done exported
+	if err := json.Unmarshal(j.Result, &done); err != nil {
+		return nil, "", fmt.Errorf("job %s: %w", job, err)
+	}
+	r, err := s.open(ctx, done.File)
+	return r, done.File, err
+}
+
+func (s *Service) open(ctx context.Context, file string) (io.ReadSeekCloser, error) {
+	r, err := s.Files.Open(ctx, file)
+	if errors.Is(err, store.ErrNotFound) {
+		err = social.Errorf(social.NotFound, "the file was kept for a day, and is gone; begin anew")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// upload is the payload of a job that imports a file.
+type upload struct {
+	File string `json:"file"`
+	Size int64  `json:"size"`
+	Type string `json:"type,omitempty"`
+}
+
+// StartImport keeps what r has, which the caller bounds, and has it imported as
+// takeout.Service.Import does.
+func (s *Service) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Job, error) {
+	if err := s.Takeout.Check(ctx, who, ref, kind); err != nil {
+		return social.Job{}, err
+	}
+	f, err := s.Files.Create(ctx, who.User, r, math.MaxInt64)
+	if err != nil {
+		return social.Job{}, err
+	}
+	return s.order(ctx, who, social.NewJob{Queue: social.ImportsQueue}, upload{f.ID, f.Size, kind}, f.ID)
+}
+
+// Import does a job of StartImport.
+func (s *Service) Import(ctx context.Context, who social.Identity, job social.LeasedJob) (any, error) {
+	var u upload
+	if err := json.Unmarshal(job.Payload, &u); err != nil {
+		return nil, fmt.Errorf("job %s: %w", job.ID, err)
+	}
+	r, err := s.open(ctx, u.File)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	done, err := s.Takeout.Import(ctx, r, who, who.User, u.Type)
+	return brief(done), err
+}
+
+// brief leaves out the details of an import for which the result of a job has no room, the last
+// ones first.
+func brief(done social.Imported) social.Imported {
+	for i := range slices.Backward(done.Skipped) {
+		if b, _ := social.JSON(done); len(b) <= social.MaxJobResult {
+			break
+		}
+		done.Skipped[i].Detail = ""
+	}
+	return done
+}

@@ -1,0 +1,72 @@
+package recordings_test
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/iotest"
+
+	"grapevine/services/media/recordings"
+)
+
+// kinds has the media types of the files in testdata, by how their names end.
+var kinds = map[string]string{
+	".mp4": "video/mp4", ".mov": "video/quicktime", ".m4a": "audio/mp4", ".webm": "video/webm", ".ogg": "audio/ogg", ".opus": "audio/ogg",
+	".mp3": "audio/mpeg", ".flac": "audio/flac", ".wav": "audio/wav",
+}
+
+func clean(t *testing.T, kind string, file io.Reader) []byte {
+	t.Helper()
+	cleaned, err := io.ReadAll(recordings.Clean(kind, file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cleaned
+}
+
+// The files in testdata were made by ffmpeg, with the word Secret in all that it writes beside the
+// pictures and the sound: title, place, comments. The tests of node/front/console play what is left of them.
+func TestRecordingsKeepTheirLengthAndTellNothing(t *testing.T) {
+	t.Parallel()
+	files, err := filepath.Glob("testdata/*.*")
+	if err != nil || len(files) < len(kinds) {
+		t.Fatalf("%d files, %v", len(files), err)
+	}
+	for _, name := range files {
+		file, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		kind := kinds[filepath.Ext(name)]
+		cleaned := clean(t, kind, bytes.NewReader(file))
+		if len(cleaned) != len(file) || !bytes.Contains(file, []byte("Secret")) || bytes.Contains(cleaned, []byte("Secret")) {
+			t.Errorf("%s has %d bytes of %d, and %d secrets of %d", name, len(cleaned), len(file), bytes.Count(cleaned, []byte("Secret")), bytes.Count(file, []byte("Secret")))
+		}
+		if slowly := clean(t, kind, iotest.OneByteReader(bytes.NewReader(file))); !bytes.Equal(slowly, cleaned) {
+			t.Errorf("%s becomes another file when it arrives slowly", name)
+		}
+		if again := clean(t, kind, bytes.NewReader(cleaned)); !bytes.Equal(again, cleaned) {
+			t.Errorf("%s changes again", name)
+		}
+	}
+}
+
+func FuzzClean(f *testing.F) {
+	for end, kind := range kinds {
+		files, _ := filepath.Glob("testdata/*" + end)
+		for _, name := range files {
+			file, err := os.ReadFile(name)
+			if err != nil {
+				f.Fatal(err)
+			}
+			f.Add(kind, file)
+		}
+	}
+	f.Fuzz(func(t *testing.T, kind string, file []byte) {
+		if cleaned := clean(t, kind, bytes.NewReader(file)); len(cleaned) != len(file) {
+			t.Errorf("%d bytes became %d", len(file), len(cleaned))
+		}
+	})
+}

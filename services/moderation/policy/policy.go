@@ -1,0 +1,175 @@
+// Package policy applies the rules that a community has given itself: who may sign up, which words
+// it keeps out, and what new accounts may do. services/moderation changes them.
+//
+// The rules lie in one slot, and every node keeps a copy in memory. That of an owner changes with
+// the rows; that of another node is up to a second old. While no owner can be reached, the last known
+// rules count. A node that has never known any takes posts, and no sign-ups.
+package policy
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	maxAge   = time.Second            // of the rules on a node that is not told of changes
+	idleAge  = time.Minute            // of the rules on a node that nobody asks
+	patience = 250 * time.Millisecond // of a post, for newer rules
+)
+
+// Service applies the rules. Its fields are required. It is safe for concurrent use.
+type Service struct {
+	Rows store.Rows
+	// Current reports whether Invalidate was called for every change of a slot that ctx's session
+	// must see.
+	Current func(ctx context.Context, slot store.Slot) bool
+	Now     func() time.Time
+
+	last    atomic.Pointer[rules]
+	changes atomic.Uint64
+	asked   atomic.Int64 // when other nodes were asked last, in Unix nanoseconds
+}
+
+// rules is the policy at one moment.
+type rules struct {
+	social.Settings
+	block, hold text.Phrases
+	changes     uint64 // before it was read
+}
+
+// Invalidate is a store.Invalidator: it must be called for every change applied on this node.
+func (s *Service) Invalidate(keys []store.Key) {
+	for _, k := range keys {
+		if k.Family == schema.FamilySetting || k.Family == schema.FamilyFilter {
+			s.changes.Add(1)
+		}
+	}
+}
+
+// Run keeps the rules of an idle node fresh until ctx ends, so that it has them if it is cut off.
+func (s *Service) Run(ctx context.Context) {
+	for {
+		wait := idleAge
+		if _, err := s.read(ctx); err != nil && s.last.Load() == nil {
+			wait = maxAge
+		}
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// known returns the rules as this node knows them.
+func (s *Service) known(ctx context.Context) *rules {
+	last := s.last.Load()
+	stale := last == nil || last.changes != s.changes.Load()
+	if !s.Current(ctx, schema.User(social.Operators).Slot) {
+		asked, now := s.asked.Load(), time.Now().UnixNano()
+		stale = time.Duration(now-asked).Abs() > maxAge && s.asked.CompareAndSwap(asked, now)
+	}
+	if stale {
+		ctx, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		if r, err := s.read(ctx); err == nil {
+			return r
+		}
+	}
+	if last == nil {
+		return new(rules)
+	}
+	return last
+}
+
+func (s *Service) read(ctx context.Context) (r *rules, err error) {
+	r = &rules{changes: s.changes.Load()}
+	if r.Settings, err = s.settings(ctx); err != nil {
+		return nil, err
+	}
+	filters, err := s.Filters(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var block, hold []string
+	for _, f := range filters {
+		if f.Action == social.FilterHold {
+			hold = append(hold, f.Phrase)
+		} else {
+			block = append(block, f.Phrase)
+		}
+	}
+	r.block, r.hold = text.NewPhrases(block), text.NewPhrases(hold)
+	s.last.Store(r)
+	return r, nil
+}
+
+// Settings returns the settings as they are or, if they cannot be read, as they were last known.
+func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
+	last := s.last.Load()
+	if last == nil {
+		return s.settings(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxAge)
+	defer cancel()
+	if now, err := s.settings(ctx); err == nil {
+		return now, nil
+	}
+	return last.Settings, nil
+}
+
+// Changing returns the mutations of a patch. Each setting is a row, so that the sides of a split can
+// change different ones.
+func Changing(patch social.SettingsPatch) (ms []store.Mutation) {
+	set := func(name string, one social.SettingsPatch) {
+		if one != (social.SettingsPatch{}) {
+			ms = append(ms, store.Mutation{Key: schema.Setting(name), Op: store.Put, Value: schema.Document(one)})
+		}
+	}
+	set("sign_up", social.SettingsPatch{SignUp: patch.SignUp})
+	set("newcomer_days", social.SettingsPatch{NewcomerDays: patch.NewcomerDays})
+	set("newcomer_posts", social.SettingsPatch{NewcomerPosts: patch.NewcomerPosts})
+	return ms
+}
+
+func (s *Service) settings(ctx context.Context) (social.Settings, error) {
+	all := social.Settings{SignUp: social.SignUpOpen, NewcomerPosts: 20}
+	patches, err := documents[social.SettingsPatch](ctx, s.Rows, schema.FamilySetting)
+	for _, p := range patches {
+		switch {
+		case p.SignUp != nil:
+			all.SignUp = *p.SignUp
+		case p.NewcomerDays != nil:
+			all.NewcomerDays = *p.NewcomerDays
+		case p.NewcomerPosts != nil:
+			all.NewcomerPosts = *p.NewcomerPosts
+		}
+	}
+	return all, err
+}
+
+// Filters returns all filters.
+func (s *Service) Filters(ctx context.Context) ([]social.Filter, error) {
+	return documents[social.Filter](ctx, s.Rows, schema.FamilyFilter)
+}
+
+func documents[T any](ctx context.Context, rows store.Rows, f store.Family) ([]T, error) {
+	entries, err := rows.Scan(ctx, schema.Of(f, social.Operators, "", false, 2*social.MaxFilters)) // both sides of a split add some
+	if err != nil {
+		return nil, fmt.Errorf("read the %s: %w", schema.KindOf(f).Name, err)
+	}
+	all := make([]T, len(entries))
+	for i, e := range entries {
+		if all[i], err = schema.DecodeDocument[T](e.Row); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}

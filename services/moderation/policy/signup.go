@@ -1,0 +1,93 @@
+package policy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is wrong, used up or too old; ask for another"}
+
+// Expect returns the error with which Admit would refuse a sign-up now.
+func (s *Service) Expect(ctx context.Context, n social.NewUser) error {
+	_, _, err := s.door(ctx, n)
+	return err
+}
+
+// Admit lets somebody sign up, and counts the use of an invitation. It reports whether the account
+// waits for approval. Each side of a split may use up what is left of an invitation.
+func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, err error) {
+	mode, invite, err := s.door(ctx, n)
+	if err != nil || invite.Code == "" {
+		return mode == social.SignUpApproval, err
+	}
+	for use := invite.Uses; use < invite.MaxUses; use++ {
+		_, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
+			{Key: schema.InviteUse(invite.Code, use), Op: store.Put, If: store.IfAbsent},
+		}})
+		if !errors.Is(err, store.ErrExists) {
+			return false, err
+		}
+	}
+	return false, errNoInvite
+}
+
+// door returns how one signs up now, and the invitation if one counts.
+func (s *Service) door(ctx context.Context, n social.NewUser) (mode social.SignUpMode, invite social.Invite, err error) {
+	settings, err := s.Settings(ctx)
+	switch mode = settings.SignUp; {
+	case err != nil, mode == social.SignUpOpen, mode == social.SignUpApproval && n.Invite == "":
+		return mode, invite, err
+	case mode == social.SignUpClosed:
+		return mode, invite, social.Errorf(social.Forbidden, "this community takes no new accounts")
+	case n.Invite == "":
+		return mode, invite, &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is needed to sign up here; ask a moderator for one"}
+	}
+	invite, err = s.Invite(ctx, n.Invite)
+	if social.KindOf(err) == social.NotFound || err == nil && (invite.Uses >= invite.MaxUses || !s.Now().Before(invite.ExpiresAt)) {
+		err = errNoInvite
+	}
+	return mode, invite, err
+}
+
+// Invite returns an invitation with its uses, or NotFound.
+func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error) {
+	rows, err := schema.Surely(ctx, s.Rows, schema.Invite(strings.ToUpper(strings.TrimSpace(code))))
+	if err != nil {
+		return social.Invite{}, fmt.Errorf("read an invitation: %w", err)
+	}
+	if !rows[0].Exists() {
+		return social.Invite{}, social.Errorf(social.NotFound, "there is no such invitation")
+	}
+	invite, err := schema.DecodeDocument[social.Invite](rows[0])
+	if err == nil {
+		invite.Uses, err = s.Rows.Count(ctx, uses(invite))
+	}
+	return invite, err
+}
+
+// Invites lists the invitations with their uses, newest first.
+func (s *Service) Invites(ctx context.Context, cut social.Cut) (social.Page[social.Invite], store.Coverage, error) {
+	page, coverage, err := schema.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), cut)
+	if err != nil {
+		return page, coverage, err
+	}
+	ranges := make([]store.Range, len(page.Items))
+	for i, invite := range page.Items {
+		ranges[i] = uses(invite)
+	}
+	counts, err := s.Rows.CountMany(ctx, ranges)
+	for i, n := range counts {
+		page.Items[i].Uses = n
+	}
+	return page, coverage, err
+}
+
+func uses(i social.Invite) store.Range {
+	return schema.Of(schema.FamilyInviteUse, i.Code, "", false, i.MaxUses)
+}

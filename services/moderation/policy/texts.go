@@ -1,0 +1,71 @@
+package policy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	day = 24 * time.Hour
+	// newcomerMentions is how many accounts a new one may mention without review.
+	newcomerMentions = 5
+)
+
+// unwanted does not say which filter it was: that would teach how to get past it.
+func unwanted(field string) error {
+	return social.InvalidField(field, "has words or links that this community does not allow; leave them out")
+}
+
+// Screen refuses texts that any filter finds: they cannot be held.
+func (s *Service) Screen(ctx context.Context, field string, texts ...string) error {
+	if r := s.known(ctx); r.block.In(texts...) || r.hold.In(texts...) {
+		return unwanted(field)
+	}
+	return nil
+}
+
+// Vet refuses a post that is not allowed, or with social.ErrReview one that needs approval. Fresh
+// says that it is one more post, and no edit.
+func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
+	r, texts := s.known(ctx), p.Texts()
+	if r.block.In(texts...) {
+		return unwanted("text")
+	}
+	isNew, today, err := s.history(ctx, r.Settings, p.Author)
+	switch {
+	case err != nil && !errors.Is(err, store.ErrUnavailable):
+		return fmt.Errorf("read the history of %s: %w", p.Author, err)
+	case isNew && p.ImportedAt != nil:
+		return social.Errorf(social.Forbidden, "a new account cannot import posts until its first post here is %d days old", r.NewcomerDays)
+	case isNew && fresh && today >= r.NewcomerPosts:
+		return social.Errorf(social.Forbidden, "a new account can post %d times in 24 hours, until its first post is %d days old; try again later", r.NewcomerPosts, r.NewcomerDays)
+	case r.hold.In(texts...),
+		isNew && (len(p.Mentions) > newcomerMentions || slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Link })):
+		return social.ErrReview
+	}
+	return nil
+}
+
+// history reports whether an account is new and, if so, how often it has posted within a day.
+func (s *Service) history(ctx context.Context, r social.Settings, user string) (isNew bool, today int, err error) {
+	if r.NewcomerDays == 0 {
+		return false, 0, nil
+	}
+	now := s.Now()
+	counts, err := s.Rows.CountMany(ctx, []store.Range{
+		schema.Of(schema.FamilyAuthorPost, user, schema.Earliest(now.AddDate(0, 0, -r.NewcomerDays)), true, 1),
+		schema.Of(schema.FamilyAuthorPost, user, schema.Earliest(now.Add(-day)), false, r.NewcomerPosts),
+	})
+	if err != nil {
+		return false, 0, err
+	}
+	return counts[0] == 0, counts[1], nil
+}

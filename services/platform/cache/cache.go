@@ -1,0 +1,181 @@
+// Package cache provides a bounded cache of values that are made from rows. It never
+// serves a value older than an invalidation.
+package cache
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/maypok86/otter/v2"
+	"github.com/maypok86/otter/v2/stats"
+	"github.com/zeebo/xxh3"
+
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Cache holds values by key. Put stores a value only if its shard had no Drop since
+// before the value was read from the store, so a value that was read before a change is
+// never cached after it. Cache is safe for concurrent use.
+type Cache[V any] struct {
+	values *otter.Cache[string, any] // of entry[V]: each instantiation of otter adds to the program about half a MiB
+	counts *stats.Counter
+	shards [256]shard
+	asked  atomic.Uint64 // lookups until the last Shed
+
+	loans    store.Loans // may be nil
+	families []store.Family
+}
+
+// entry is a value with the version of its rows.
+type entry[V any] struct {
+	value   V
+	slot    store.Slot
+	version uint64
+}
+
+// evictions takes only those from otter, for which an outdated value is a hit.
+type evictions struct{ *stats.Counter }
+
+func (evictions) RecordHits(int)   {}
+func (evictions) RecordMisses(int) {}
+
+type shard struct {
+	mu    sync.Mutex
+	drops uint64
+}
+
+// New returns a cache that holds at most maxBytes, as measured by weigh. It fails only
+// when maxBytes is out of range.
+func New[V any](maxBytes uint64, weigh func(key string, v V) uint32) (*Cache[V], error) {
+	counts := stats.NewCounter()
+	values, err := otter.New(&otter.Options[string, any]{
+		MaximumWeight: maxBytes,
+		Weigher:       func(key string, v any) uint32 { return weigh(key, v.(*entry[V]).value) },
+		StatsRecorder: evictions{counts},
+		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
+	})
+	return &Cache[V]{values: values, counts: counts}, err
+}
+
+// Borrow lets a new cache hold values of slots that other nodes own. Its keys are ids, and each value
+// is made from rows of some families in the slot of its key. Loans may be nil.
+func (c *Cache[V]) Borrow(loans store.Loans, families ...store.Family) {
+	c.loans, c.families = loans, families
+}
+
+// Borrowed reports whether the cache may be used for a slot that this node does not own.
+func (c *Cache[V]) Borrowed(ctx context.Context, slot store.Slot) bool {
+	return c.loans != nil && c.loans.Borrowed(ctx, slot)
+}
+
+// Version returns that of some families in a borrowed slot, for values that outlive it, or that no
+// Cache holds. It is 0 if the slot is not borrowed, or loans is nil.
+func Version(ctx context.Context, loans store.Loans, slot store.Slot, families ...store.Family) uint64 {
+	if loans == nil || !loans.Borrowed(ctx, slot) {
+		return 0
+	}
+	return loans.Version(slot, families...)
+}
+
+// Expect prepares for Borrowed, without waiting.
+func (c *Cache[V]) Expect(ctx context.Context, slot store.Slot) {
+	if c.loans != nil {
+		c.loans.Expect(ctx, slot)
+	}
+}
+
+func (c *Cache[V]) version(slot store.Slot) uint64 {
+	if c.loans == nil {
+		return 0
+	}
+	return c.loans.Version(slot, c.families...)
+}
+
+func (c *Cache[V]) slot(key string) store.Slot {
+	if c.loans == nil {
+		return 0
+	}
+	slot, _ := social.SlotOf(key)
+	return store.Slot(slot)
+}
+
+func (c *Cache[V]) shard(key string) *shard {
+	return &c.shards[xxh3.HashString(key)%uint64(len(c.shards))]
+}
+
+// Get returns a key's value, if it is cached.
+func (c *Cache[V]) Get(key string) (v V, ok bool) {
+	held, _ := c.values.GetIfPresent(key)
+	if e, ok := held.(*entry[V]); ok && e.version == c.version(e.slot) {
+		c.counts.RecordHits(1)
+		return e.value, true
+	}
+	c.counts.RecordMisses(1)
+	return v, false
+}
+
+// Drops returns a number that changes with each Drop in a key's shard, and with the version of its
+// rows. Call it before reading the store, for Put.
+func (c *Cache[V]) Drops(key string) uint64 {
+	s, version := c.shard(key), c.version(c.slot(key))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.drops + version
+}
+
+// Put caches a value, unless Drops has changed since it returned drops.
+func (c *Cache[V]) Put(key string, v V, drops uint64) {
+	s, e := c.shard(key), &entry[V]{value: v, slot: c.slot(key)}
+	e.version = c.version(e.slot)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.drops+e.version == drops {
+		c.values.Set(key, e)
+	}
+}
+
+// Drop removes a key's value, and prevents Put for values that are being read at the
+// moment.
+func (c *Cache[V]) Drop(key string) {
+	s := c.shard(key)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.drops++
+	if _, held := c.values.GetEntryQuietly(key); held { // most are not, and this is much cheaper
+		c.values.Invalidate(key)
+	}
+}
+
+// Shed empties the cache if nobody has looked into it since the last call. Values that were made
+// under load lie scattered among its garbage, and hold several times their size of the heap.
+func (c *Cache[V]) Shed() {
+	if asked := c.counts.Snapshot().Requests(); c.asked.Swap(asked) == asked {
+		c.values.InvalidateAll()
+	}
+}
+
+// Figures are the statistics of a cache since it was made, and its current size.
+type Figures struct {
+	Hits      uint64 // lookups that found a value
+	Misses    uint64 // lookups that did not
+	Evictions uint64 // values removed to make room
+	Entries   int    // values held now
+	Bytes     uint64 // their total weight
+}
+
+// Measured is a cache of values of any type.
+type Measured interface {
+	// Figures may be called at any time, and costs no more than a few look-ups.
+	Figures() Figures
+}
+
+// Figures implements Measured.
+func (c *Cache[V]) Figures() Figures {
+	s := c.counts.Snapshot()
+	return Figures{
+		Hits: s.Hits, Misses: s.Misses, Evictions: s.Evictions,
+		Entries: c.values.EstimatedSize(), Bytes: c.values.WeightedSize(),
+	}
+}

@@ -1,0 +1,90 @@
+package files
+
+import (
+	"context"
+	"crypto/md5"
+	"errors"
+	"fmt"
+
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// pageRows bounds the pieces that are read at once.
+const pageRows = 500
+
+// errIncomplete says that the owner which was asked lacks pieces of a file: they have not reached
+// it, or the removal of the file has.
+var errIncomplete = fmt.Errorf("%w: pieces are missing", store.ErrNotFound)
+
+// Join makes a file in the slot of owner with the content of others, one after another. No
+// block is copied. A single part gives a copy with the same hashes. The file exists when the
+// returned mutations have been written, as those of CreateFor.
+func (s *Service) Join(ctx context.Context, owner string, parts []string) (File, []store.Mutation, error) {
+	ctx = remembering(ctx)
+	f, rest, err := s.tryJoin(ctx, ctx, owner, parts)
+	if errors.Is(err, errIncomplete) {
+		return s.tryJoin(ctx, schema.Majority(ctx), owner, parts)
+	}
+	return f, rest, err
+}
+
+// tryJoin is Join, which reads the pieces with a context of their own.
+func (s *Service) tryJoin(ctx, reads context.Context, owner string, parts []string) (File, []store.Mutation, error) {
+	d, err := s.draft(owner)
+	if err != nil {
+		return File{}, nil, err
+	}
+	f, err := s.join(ctx, reads, d, parts)
+	if err != nil {
+		d.abandon(ctx)
+		return File{}, nil, err
+	}
+	return f, d.rest(f), nil
+}
+
+func (s *Service) join(ctx, reads context.Context, d *draft, parts []string) (File, error) {
+	f := File{ID: d.id}
+	sum := md5.New()
+	for _, id := range parts {
+		part, err := s.stat(ctx, id)
+		if err != nil {
+			return f, err
+		}
+		if err := s.copyPieces(ctx, reads, d, part, f.Size); err != nil {
+			return f, err
+		}
+		f.Size += part.Size
+		sum.Write(part.MD5)
+		if len(parts) == 1 {
+			f.MD5 = part.MD5
+			return f, nil
+		}
+	}
+	f.MD5 = sum.Sum(nil)
+	return f, nil
+}
+
+// copyPieces gives the draft the pieces of a part, which begins at an offset of it.
+func (s *Service) copyPieces(ctx, reads context.Context, d *draft, part File, begin int64) error {
+	for next, left := int64(0), part.pieces; left > 0; left -= pageRows {
+		entries, err := s.cfg.Rows.Scan(reads, schema.Pieces(part.ID, next, pageRows))
+		if err == nil && len(entries) < min(left, pageRows) {
+			err = errIncomplete
+		}
+		if err != nil {
+			return fmt.Errorf("pieces of file %s: %w", part.ID, err)
+		}
+		for _, e := range entries {
+			_, offset, block, err := schema.SplitPiece(e.Key)
+			if err != nil {
+				return err
+			}
+			if err := d.add(ctx, begin+offset, block); err != nil {
+				return err
+			}
+			next = offset + 1
+		}
+	}
+	return nil
+}

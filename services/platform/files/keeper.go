@@ -1,0 +1,192 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/logtail"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	// sweepEvery is the time between two searches for files that are due to go.
+	sweepEvery = 10 * time.Minute
+	// looseGrace is how much longer than LooseLife the rows of a file stay: a request that has
+	// found the file may still keep it.
+	looseGrace = time.Hour
+	sweepRows  = 200
+	readChunk  = 1000 // changes read at once
+	consumer   = "files"
+)
+
+// KeeperConfig is what a Keeper needs. All but Now and Logger is required.
+type KeeperConfig struct {
+	Log  store.ChangeLog
+	Rows store.Rows
+	// Held reads rows of an indexed family as they are on this node.
+	Held func(store.IndexRange) ([]store.Entry, error)
+	// Leads reports whether this node is the first reachable owner of a slot's partition and has
+	// caught up with it.
+	Leads func(store.Slot) bool
+	// Owners returns how many nodes own a slot.
+	Owners func(store.Slot) int
+	// Changed is told of blocks whose uses have changed.
+	Changed func(ctx context.Context, ids []store.BlockID) error
+	Now     func() time.Time // nil means time.Now
+	Logger  *slog.Logger     // nil means none
+}
+
+// Keeper tells the blocks on a node which of them files use, and removes files that nothing
+// refers to.
+type Keeper struct {
+	cfg   KeeperConfig
+	swept time.Time
+}
+
+// NewKeeper returns a Keeper, which does nothing before Run.
+func NewKeeper(cfg KeeperConfig) *Keeper {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	return &Keeper{cfg: cfg}
+}
+
+// Run works until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	logtail.New(logtail.Config{
+		Log: k.cfg.Log, Consumer: consumer, Name: "the care for files", Logger: k.cfg.Logger,
+		Families: []store.Family{schema.FamilyBlockUse},
+		Chunk:    readChunk, Take: k.take, Tend: k.tend,
+	}).Run(ctx)
+}
+
+// take passes on the blocks whose uses have changed.
+func (k *Keeper) take(ctx context.Context, changes []store.Change) error {
+	var ids []store.BlockID
+	seen := map[store.BlockID]bool{}
+	for _, c := range changes {
+		for _, key := range c.Keys {
+			if key.Family != schema.FamilyBlockUse {
+				continue
+			}
+			if id, err := usedBlock(key); err == nil && !seen[id] {
+				ids, seen[id] = append(ids, id), true
+			}
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return k.cfg.Changed(ctx, ids)
+}
+
+func usedBlock(use store.Key) (store.BlockID, error) {
+	block, _, _ := schema.Split(use)
+	return store.ParseBlockID(block)
+}
+
+// Used returns blocks that rows use, in the order of their names and from one on, and whether
+// there are more after them. It reads limit uses, with held as in KeeperConfig.
+func Used(held func(store.IndexRange) ([]store.Entry, error), from store.BlockID, limit int) (used []store.BlockID, more bool, err error) {
+	entries, err := held(store.IndexRange{Family: schema.FamilyBlockUse, After: from.String(), Limit: limit})
+	if err != nil {
+		return nil, false, fmt.Errorf("uses of blocks: %w", err)
+	}
+	for _, e := range entries {
+		id, err := usedBlock(e.Key)
+		if err == nil && (len(used) == 0 || used[len(used)-1] != id) {
+			used = append(used, id)
+		}
+	}
+	return used, len(entries) == limit, nil
+}
+
+// tend removes the files that are due to go, every sweepEvery.
+func (k *Keeper) tend(ctx context.Context) error {
+	now := k.cfg.Now()
+	if now.Sub(k.swept) < sweepEvery {
+		return nil
+	}
+	k.swept = now
+	for after := ""; ; {
+		entries, err := k.cfg.Held(store.IndexRange{Family: schema.FamilyLooseFile, After: after, Limit: sweepRows})
+		if err != nil {
+			return fmt.Errorf("new files: %w", err)
+		}
+		for _, e := range entries {
+			after = e.Key.Sort
+			if now.Sub(social.TimeOf(after)) <= LooseLife+looseGrace {
+				return nil // ids are in the order of time
+			}
+			if !k.cfg.Leads(e.Key.Slot) {
+				continue
+			}
+			if err := k.settle(ctx, after); err != nil && ctx.Err() == nil {
+				k.cfg.Logger.Debug("a file that nothing refers to stays for now", "file", after, "error", err)
+			}
+		}
+		if len(entries) < sweepRows || ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+}
+
+// settle decides about a file that is a day old: it stays if something refers to it, and else it
+// goes. That takes the word of all owners, since each may have taken a write that keeps it.
+func (k *Keeper) settle(ctx context.Context, id string) error {
+	row, err := k.cfg.Rows.Get(ctx, schema.File(id))
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	done := store.Mutation{Key: schema.LooseFile(id), Op: store.Remove}
+	if err != nil || schema.IsKept(row) {
+		return k.write(ctx, done)
+	}
+	if held, err := k.held(ctx, row); held || err != nil {
+		return err
+	}
+	// An owner that acknowledges this is in reach, and is asked next.
+	all := store.WithRequest(ctx, &store.Request{Consistency: store.Everyone, Durability: store.All})
+	due := store.Mutation{Key: schema.File(id), Op: store.Update, Fields: []store.FieldValue{{ID: schema.FieldDue, Value: []byte{1}}}}
+	receipt, err := k.cfg.Rows.Write(all, store.Write{Mutations: []store.Mutation{due}})
+	if errors.Is(err, store.ErrDurability) && receipt.Copies >= k.cfg.Owners(due.Key.Slot) {
+		err = nil // the cluster has fewer nodes than it wants copies
+	}
+	if err != nil {
+		return err
+	}
+	if row, err = k.cfg.Rows.Get(all, schema.File(id)); err != nil && !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	if schema.IsKept(row) {
+		return k.write(ctx, done)
+	}
+	if held, err := k.held(all, row); held || err != nil {
+		return err
+	}
+	return k.write(ctx, Remove(id), done)
+}
+
+// held reports whether a job needs the file of a row. Then it is looked at again next time.
+func (k *Keeper) held(ctx context.Context, row crdt.Row) (bool, error) {
+	job, ok := schema.Holder(row)
+	if !ok {
+		return false, nil
+	}
+	rows, err := k.cfg.Rows.GetMany(ctx, []store.Key{job})
+	return err == nil && rows[0].Exists(), err
+}
+
+func (k *Keeper) write(ctx context.Context, ms ...store.Mutation) error {
+	_, err := k.cfg.Rows.Write(ctx, store.Write{Mutations: ms})
+	return err
+}

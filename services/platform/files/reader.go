@@ -1,0 +1,276 @@
+package files
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// piece is a block of a file, and where its content begins there.
+type piece struct {
+	offset int64
+	id     store.BlockID
+}
+
+// aheadRows bounds the pieces that a Reader knows at once.
+const aheadRows = 64
+
+// Reader reads a file. It is an io.ReadSeekCloser, for one goroutine at a time, and reads with
+// the context that it was opened with.
+type Reader struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	s      *Service
+	file   File
+	at     int64      // of the next byte
+	pieces []piece    // some of the file's, in order
+	block  block      // the present one
+	coming chan block // the one after it; nil if it is not being fetched
+}
+
+// block is the content of a piece, or the error of reading it.
+type block struct {
+	piece
+	data []byte
+	err  error
+}
+
+// Open opens a file, or returns store.ErrNotFound.
+func (s *Service) Open(ctx context.Context, id string) (*Reader, error) {
+	ctx = remembering(ctx)
+	f, err := s.stat(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	return &Reader{ctx: ctx, cancel: cancel, s: s, file: f}, nil
+}
+
+// File describes the file.
+func (r *Reader) File() File { return r.file }
+
+// Seek implements io.Seeker. It reads nothing.
+func (r *Reader) Seek(offset int64, whence int) (int64, error) {
+	switch whence {
+	case io.SeekCurrent:
+		offset += r.at
+	case io.SeekEnd:
+		offset += r.file.Size
+	}
+	if offset < 0 {
+		return r.at, errors.New("files: seek to before the beginning")
+	}
+	r.at = offset
+	return offset, nil
+}
+
+// Read implements io.Reader. It returns no more than the rest of a block.
+func (r *Reader) Read(p []byte) (int, error) {
+	if r.at >= r.file.Size {
+		return 0, io.EOF
+	}
+	b, err := r.next(int64(len(p)))
+	return copy(p, b), err
+}
+
+// Send writes the next n bytes to w, a block at a time, and gets the one after it meanwhile. If w
+// reads from files of the system, it gets those of blocks that are on this node.
+func (r *Reader) Send(w io.Writer, n int64) (sent int64, err error) {
+	direct, _ := w.(io.ReaderFrom)
+	for n = min(n, r.file.Size-r.at); sent < n; {
+		if direct != nil && r.coming == nil {
+			copied, err := r.copyTo(direct, n-sent)
+			if sent += copied; copied > 0 || err != nil {
+				if err != nil {
+					return sent, err
+				}
+				continue
+			}
+		}
+		b, err := r.next(n - sent)
+		if err != nil {
+			return sent, err
+		}
+		if sent+int64(len(b)) < n {
+			r.getNext()
+		}
+		written, err := w.Write(b)
+		sent += int64(written)
+		if err != nil {
+			return sent, err
+		}
+	}
+	return sent, nil
+}
+
+// copyTo lets w read the next bytes of a block, at most n, from its file. It returns 0 if there is
+// no such file.
+func (r *Reader) copyTo(w io.ReaderFrom, n int64) (int64, error) {
+	blocks, ok := r.s.cfg.Blocks.(interface {
+		Open(store.BlockID) (f *os.File, size int64)
+	})
+	if !ok {
+		return 0, nil
+	}
+	i, err := r.find()
+	if err != nil {
+		return 0, nil // next says more
+	}
+	f, size := blocks.Open(r.pieces[i].id)
+	if f == nil {
+		return 0, nil
+	}
+	defer f.Close()
+	from := r.at - r.pieces[i].offset
+	if _, err := f.Seek(from, io.SeekStart); err != nil || from >= size {
+		return 0, nil
+	}
+	copied, err := w.ReadFrom(io.LimitReader(f, min(n, size-from)))
+	r.at += copied
+	return copied, err
+}
+
+// next returns the next bytes of a block, at most n. They are valid until the next call.
+func (r *Reader) next(n int64) ([]byte, error) {
+	if n <= 0 {
+		return nil, nil
+	}
+	if r.at < r.block.offset || r.at >= r.block.offset+int64(len(r.block.data)) {
+		err := r.load()
+		if errors.Is(err, store.ErrNotFound) { // the newest pieces may not be here yet
+			r.ctx, r.pieces = schema.Majority(r.ctx), nil
+			err = r.load()
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read file %s at %d: %w", r.file.ID, r.at, err)
+		}
+	}
+	b := r.block.data[r.at-r.block.offset:]
+	b = b[:min(int64(len(b)), n)]
+	r.at += int64(len(b))
+	return b, nil
+}
+
+// Close implements io.Closer.
+func (r *Reader) Close() error {
+	r.cancel()
+	r.recycle(r.arrived())
+	r.recycle(r.block)
+	r.pieces, r.block = nil, block{}
+	return nil
+}
+
+// recycle gives back the memory of a block, where that saves something.
+func (r *Reader) recycle(b block) {
+	if blocks, ok := r.s.cfg.Blocks.(interface{ Recycle([]byte) }); ok && b.data != nil {
+		blocks.Recycle(b.data)
+	}
+}
+
+// load gets the block with the next byte.
+func (r *Reader) load() error {
+	i, err := r.find()
+	if err != nil {
+		return err
+	}
+	next, got := r.pieces[i], r.arrived()
+	if got.piece != next || got.data == nil {
+		r.recycle(got)
+		got = r.get(next)
+	}
+	if got.err != nil {
+		return got.err
+	}
+	if r.at >= next.offset+int64(len(got.data)) {
+		return fmt.Errorf("%w: the file was removed meanwhile", store.ErrNotFound)
+	}
+	r.recycle(r.block)
+	r.block = got
+	return nil
+}
+
+func (r *Reader) get(p piece) block {
+	data, err := r.s.cfg.Blocks.Get(r.ctx, p.id)
+	return block{p, data, err}
+}
+
+// getNext begins to get the block after the present one, if its name is known.
+func (r *Reader) getNext() {
+	i := slices.Index(r.pieces, r.block.piece) + 1
+	if r.coming != nil || i == 0 || i == len(r.pieces) {
+		return
+	}
+	coming, next := make(chan block, 1), r.pieces[i]
+	r.coming = coming
+	go func() { coming <- r.get(next) }()
+}
+
+// arrived waits for the block that getNext began to get, if any, and returns it.
+func (r *Reader) arrived() (b block) {
+	if r.coming != nil {
+		b, r.coming = <-r.coming, nil
+	}
+	return b
+}
+
+// find returns the place in r.pieces of the one with the next byte: the last that begins there or
+// before.
+func (r *Reader) find() (int, error) {
+	for i, p := range r.pieces {
+		if p.offset <= r.at && r.at < r.end(i) {
+			return i, nil
+		}
+	}
+	begin := r.at
+	if begin > 0 {
+		at, err := r.scan(schema.PieceAt(r.file.ID, r.at))
+		if err != nil {
+			return 0, err
+		}
+		begin = at[0].offset
+	}
+	var err error
+	r.pieces, err = r.scan(schema.Pieces(r.file.ID, begin, aheadRows))
+	return 0, err
+}
+
+// end returns where a piece ends, or where it begins if that is not known.
+func (r *Reader) end(i int) int64 {
+	switch {
+	case i+1 < len(r.pieces):
+		return r.pieces[i+1].offset
+	case len(r.pieces) < aheadRows: // the last of the file
+		return r.file.Size
+	}
+	return r.pieces[i].offset
+}
+
+// scan returns the pieces of a range, and store.ErrNotFound if there are none.
+func (r *Reader) scan(rows store.Range) ([]piece, error) {
+	entries, err := r.s.cfg.Rows.Scan(r.ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	if len(entries) == 0 {
+		return nil, fmt.Errorf("%w: the file was removed meanwhile", store.ErrNotFound)
+	}
+	pieces := make([]piece, len(entries))
+	for i, e := range entries {
+		_, offset, block, err := schema.SplitPiece(e.Key)
+		if err != nil {
+			return nil, err
+		}
+		id, err := store.ParseBlockID(block)
+		if err != nil {
+			return nil, err
+		}
+		pieces[i] = piece{offset, id}
+	}
+	return pieces, nil
+}

@@ -1,0 +1,213 @@
+// Package logtail provides the loop that processes a node's change log. It reads the log
+// from a durable cursor and passes the changes to Take. Once per Beat it calls Tend, for
+// what the log does not tell, such as which partitions this node serves.
+//
+// Its guarantees:
+//   - At least once, in order: Take gets every change from the cursor on. Changes are
+//     repeated after an error, and after a restart if the cursor on disk had not passed
+//     them.
+//   - The cursor comes last: on disk it never passes a change before Take has returned
+//     for it nor, with Passed, before Passed allows it.
+//   - Bounds: at most Chunk changes are in memory.
+//   - Failures: after a failure the loop rests for Beat. Each step logs at most one
+//     failure per Beat.
+//   - When idle, it waits to be woken, and checks the log once per Beat.
+package logtail
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"grapevine/crdt/hlc"
+	"grapevine/store"
+)
+
+// Beat is the interval between calls of Tend and between saved cursors, the pause after a
+// failure, and the longest pause of the loop.
+const Beat = time.Second
+
+// Config says what is followed, and what is done with it. All fields up to Take are
+// required. Run calls the functions one at a time.
+type Config struct {
+	Log store.ChangeLog
+	// Consumer is the name of the cursor in Log.
+	Consumer string
+	// Name begins the log messages about failures, as in "NAME cannot follow the change
+	// log".
+	Name string
+	// Chunk is how many changes are read at once, at least 1.
+	Chunk int
+	// Take processes the next changes, up to Chunk. After an error it gets them again.
+	Take func(ctx context.Context, changes []store.Change) error
+
+	// Families, if there are any, are those that Take cares about. It gets changes of others too,
+	// but up to a Beat later.
+	Families []store.Family
+	// Ready prepares for Take and Tend, which are not called while it fails. It is called
+	// before each read of the log.
+	Ready func(ctx context.Context) error
+	// Tend is called every Beat, even while Take fails.
+	Tend func(ctx context.Context) error
+	// Passed returns how far the cursor may move when Take has processed all changes up
+	// to after. Nil means up to after.
+	Passed func(after uint64) uint64
+	// Due does scheduled work after each read of the log, and returns the time until more
+	// is due.
+	Due func(ctx context.Context) time.Duration
+	// Wake ends a pause, as an appended change does.
+	Wake <-chan struct{}
+
+	// Gather is how long to wait for more changes after the first.
+	Gather time.Duration
+	// Idle is the pause after each round, as a multiple of the time that the round took,
+	// and at most Beat. It leaves resources to client requests. 0 means no pause.
+	Idle   int
+	Logger *slog.Logger // nil means none
+}
+
+// Reader follows a change log.
+type Reader struct {
+	cfg   Config
+	begun bool
+	after uint64 // the last change that Take has processed
+	saved uint64 // the cursor on disk
+}
+
+// New returns a Reader, which does nothing before Run.
+func New(cfg Config) *Reader {
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	return &Reader{cfg: cfg}
+}
+
+// After returns the number of the last change that Take has processed, or the cursor with
+// which Run began. Only the functions of Config may call it.
+func (r *Reader) After() uint64 { return r.after }
+
+// Run processes changes until ctx ends, and then saves the cursor. It is called once.
+func (r *Reader) Run(ctx context.Context) {
+	appended, stop := r.cfg.Log.Appended(r.cfg.Families...)
+	defer stop()
+	looked := time.Time{}
+	for ctx.Err() == nil {
+		began := time.Now()
+		more, ok := false, r.try(ctx, "begin", r.begin) && r.try(ctx, "get ready", r.cfg.Ready)
+		if ok {
+			ok = r.try(ctx, "follow the change log", func(ctx context.Context) (err error) {
+				more, err = r.next(ctx)
+				return err
+			})
+			if !beat().Equal(looked) {
+				ok = r.try(ctx, "read partitions", r.cfg.Tend) && r.try(ctx, "save its cursor", r.save) && ok
+				looked = beat()
+			}
+		}
+		sleep(ctx, min(time.Duration(r.cfg.Idle)*time.Since(began), Beat))
+		r.rest(ctx, appended, more, ok)
+	}
+	// The request to end must not keep the cursor from being saved.
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), Beat)
+	defer cancel()
+	r.try(last, "save its cursor", r.save)
+}
+
+// beat returns when the current Beat began. It is the same for all readers, so that an idle node
+// wakes once for them.
+func beat() time.Time { return time.Now().Truncate(Beat) }
+
+// begin reads the cursor, unless it has done so before.
+func (r *Reader) begin(ctx context.Context) error {
+	if r.begun {
+		return nil
+	}
+	at, err := r.cfg.Log.Cursor(ctx, r.cfg.Consumer)
+	if err != nil {
+		return err
+	}
+	// Once saved, a cursor of any value makes the store keep the log from there on.
+	if err := r.cfg.Log.SaveCursor(ctx, r.cfg.Consumer, at); err != nil {
+		return err
+	}
+	r.after, r.saved, r.begun = at, at, true
+	return nil
+}
+
+// next passes the next changes to Take. More says that there may be others.
+func (r *Reader) next(ctx context.Context) (more bool, err error) {
+	changes, err := r.cfg.Log.Changes(ctx, r.after, r.cfg.Chunk)
+	if err != nil || len(changes) == 0 {
+		return false, err
+	}
+	if err := r.cfg.Take(ctx, changes); err != nil {
+		return true, err
+	}
+	r.after = changes[len(changes)-1].Seq
+	return len(changes) == r.cfg.Chunk, nil
+}
+
+func (r *Reader) save(ctx context.Context) error {
+	at := r.after
+	if r.cfg.Passed != nil {
+		at = r.cfg.Passed(at)
+	}
+	if at <= r.saved {
+		return nil
+	}
+	if err := r.cfg.Log.SaveCursor(ctx, r.cfg.Consumer, at); err != nil {
+		return err
+	}
+	r.saved = at
+	return nil
+}
+
+// rest waits for something to do.
+func (r *Reader) rest(ctx context.Context, appended <-chan struct{}, more, ok bool) {
+	wait := hlc.UntilNext(time.Now(), Beat)
+	if r.cfg.Due != nil && ctx.Err() == nil {
+		wait = min(r.cfg.Due(ctx), wait)
+	}
+	if !ok {
+		sleep(ctx, Beat)
+		return
+	}
+	if more {
+		return
+	}
+	timer := time.NewTimer(wait)
+	defer timer.Stop()
+	select {
+	case <-appended:
+		sleep(ctx, r.cfg.Gather)
+	case <-r.cfg.Wake:
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}
+
+// try runs a step, logs its error, and reports whether it succeeded. The loop repeats
+// failed steps.
+func (r *Reader) try(ctx context.Context, what string, step func(context.Context) error) bool {
+	if step == nil {
+		return true
+	}
+	err := step(ctx)
+	if err != nil && ctx.Err() == nil {
+		r.cfg.Logger.Warn(r.cfg.Name+" cannot "+what, "error", err)
+	}
+	return err == nil
+}
+
+// sleep waits for a time, or for ctx to end.
+func sleep(ctx context.Context, d time.Duration) {
+	if d <= 0 {
+		return
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}

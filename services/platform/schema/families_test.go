@@ -1,0 +1,138 @@
+package schema_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
+	t.Parallel()
+	names := map[string]store.Family{}
+	for f, k := range schema.Kinds() {
+		if other, taken := names[k.Name]; taken {
+			t.Errorf("families %d and %d are both called %q", other, f, k.Name)
+		}
+		names[k.Name] = f
+		for v, i := reflect.ValueOf(k), 0; i < v.NumField(); i++ {
+			if v.Field(i).IsZero() {
+				t.Errorf("family %d, %s: %s is left open", f, k.Name, v.Type().Field(i).Name)
+			}
+		}
+		if owner, _, _ := strings.Cut(k.Key, "/"); !slices.Contains([]string{"user", "post", "name", "tag", "channel", "file", "block", "group", "address", "state", "action", "community", "invite"}, owner) {
+			t.Errorf("family %d, %s: the key %q does not say in whose slot the rows lie", f, k.Name, k.Key)
+		}
+	}
+	if len(names) < 40 {
+		t.Errorf("only %d families are declared", len(names))
+	}
+}
+
+// TestWhatLiesUnderAThingEndsWithIt compares what is declared with the keys, by which rows
+// are found when an account, a post, a list or a webhook is deleted.
+func TestWhatLiesUnderAThingEndsWithIt(t *testing.T) {
+	t.Parallel()
+	for _, thing := range []store.Family{schema.FamilyUser, schema.FamilyPost, schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile} {
+		under := schema.Under(thing)
+		if len(under) < 1 {
+			t.Errorf("nothing lies under a %s", schema.KindOf(thing).Name)
+		}
+		for _, f := range under {
+			if k := schema.KindOf(f); !k.EndsWith(thing) {
+				t.Errorf("family %d, %s, does not end with the %s that its key begins with", f, k.Name, schema.KindOf(thing).Name)
+			}
+		}
+	}
+}
+
+func TestARowIsFoundByWhatItLiesUnder(t *testing.T) {
+	t.Parallel()
+	user, other, post := social.NewID(7, at), social.NewID(9, at), social.NewID(7, at)
+	for k, want := range map[store.Key]store.Key{
+		schema.Like(post, other):                    schema.Post(post),
+		schema.ListMember(user, "list", other):      schema.UserList(user, "list"),
+		schema.WebhookChannel(user, "hook", "news"): schema.Webhook(user, "hook"),
+		schema.Piece(user, 0, "block"):              schema.File(user),
+		schema.Following(user, other):               {},
+		schema.Liked(user, post):                    {},
+		schema.Tagged("tag", post):                  {},
+		schema.UserList(user, "list"):               {},
+		schema.Departed(user):                       {},
+	} {
+		if got, ok := schema.Thing(k); got != want || ok != (want != store.Key{}) {
+			t.Errorf("%v lies under %v, %v, want %v", k, got, ok, want)
+		}
+		if r := schema.Below(want, k.Family, "", 1); want.Sort != "" && (r.Slot != k.Slot || !strings.HasPrefix(k.Sort, r.Prefix)) {
+			t.Errorf("%+v does not select %v", r, k)
+		}
+	}
+}
+
+func TestAnActAndItsMirrorAreFoundFromEachOther(t *testing.T) {
+	t.Parallel()
+	user, other := social.NewID(7, at), social.NewID(9, at)
+	block := strings.Repeat("abcd", 16)
+	mirrors := map[store.Family]bool{}
+	for source, mirror := range map[store.Key]store.Key{
+		schema.Following(user, other):               schema.Follower(other, user),
+		schema.Agreed(user, other):                  schema.Asked(other, user),
+		schema.Block(user, other):                   schema.BlockedBy(other, user),
+		schema.Mute(user, other):                    schema.MutedBy(other, user),
+		schema.Liked(user, other):                   schema.Like(other, user),
+		schema.Reposted(user, other):                schema.Repost(other, user),
+		schema.ListMember(user, "list", other):      schema.InList(other, user, "list"),
+		schema.WebhookChannel(user, "hook", "news"): schema.WebhookListener("news", user, "hook"),
+		schema.Applied(user, other):                 schema.Applicant(other, user),
+		schema.Vote(user, other):                    {Slot: 9, Family: schema.FamilyVoted, Sort: other + "/" + user},
+		schema.Bookmarked(user, other):              {Slot: 9, Family: schema.FamilyBookmark, Sort: other + "/" + user},
+		schema.ChannelMember(user, "id", other):     {Slot: 9, Family: schema.FamilyJoined, Sort: other + "/" + user + "/id"},
+		schema.Address(user, "A@b"):                 {Slot: store.Slot(social.NameSlot("a@b")), Family: schema.FamilyAddressee, Sort: schema.AddressID("a@b") + "/" + user},
+		schema.Piece(user, 1<<20, block):            {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
+	} {
+		mirrors[mirror.Family] = true
+		for _, k := range []store.Key{source, mirror} {
+			if s, m, ok := schema.Pair(k); !ok || s != source || m != mirror {
+				t.Errorf("the pair of %v is %v and %v, %v", k, s, m, ok)
+			}
+		}
+	}
+	for f, k := range schema.Kinds() {
+		if k.IsMirror() && !mirrors[f] {
+			t.Errorf("family %d, %s, is a mirror that this test does not know", f, k.Name)
+		}
+	}
+	if _, _, ok := schema.Pair(schema.Post(user)); ok {
+		t.Error("a post has a mirror")
+	}
+}
+
+// The families of builds to come have no declaration here.
+func TestAnUnknownFamilyHasNoConsequences(t *testing.T) {
+	t.Parallel()
+	k := store.Key{Family: 250, Sort: "a/b"}
+	_, _, paired := schema.Pair(k)
+	_, under := schema.Thing(k)
+	kind := schema.KindOf(k.Family)
+	if paired || under || schema.Account(k) != "" || kind.HasConsequences() || kind.EndsWith(schema.FamilyUser) || schema.Indexed(k.Family) || schema.WriteVersion(k.Family) != 1 {
+		t.Error("something is known of it")
+	}
+}
+
+// These came with replica/write/2, and what that means for earlier builds never changes.
+func TestWhatBuildsBeforeWrite2DoNotKnowStaysTheSame(t *testing.T) {
+	t.Parallel()
+	var recent []store.Family
+	for f := range schema.Kinds() {
+		if schema.WriteVersion(f) == 2 {
+			recent = append(recent, f)
+		}
+	}
+	if want := []store.Family{41, 42, 46, 47, 49, 50, 52}; !slices.Equal(recent, want) {
+		t.Errorf("families that need an owner which knows them: %v, want %v", recent, want)
+	}
+}

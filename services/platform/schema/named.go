@@ -1,0 +1,76 @@
+package schema
+
+import (
+	"fmt"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Named returns the field of a post row that says which users a text calls by which names,
+// and that services/platform/text found its hashtags. Found are the entities of the text. A text in
+// which nobody could find a mention or a hashtag needs no field.
+func Named(s string, found []text.Entity) []store.FieldValue {
+	if !text.HasSigns(s) {
+		return nil
+	}
+	users := map[string]string{}
+	for _, e := range found {
+		if e.User != "" {
+			users[e.Username] = e.User
+		}
+	}
+	return []store.FieldValue{{ID: FieldNamed, Value: encode(users)}}
+}
+
+// MayHaveTags is false for most rows of posts without hashtags, and is quicker than decoding.
+func MayHaveTags(row crdt.Row) bool {
+	_, edited := row.Field(FieldEdit)
+	return edited || slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return text.MayHaveSigns(b.Value) })
+}
+
+// target sets the hashtags and entities of a post, whose text and mentions are set. A
+// mention has the name that the text calls.
+func target(p *social.Post, row crdt.Row) error {
+	edit, edited := row.Field(FieldEdit)
+	named, ok := row.Field(FieldNamed)
+	found := text.Entities(p.Text)
+	if !ok || edited && named.Dot != edit.Dot {
+		targetFormer(p, found, edited)
+		return nil
+	}
+	var users map[string]string
+	if err := decoding.Unmarshal(named.Value, &users); err != nil {
+		return fmt.Errorf("%w: field %d: %w", ErrMalformed, FieldNamed, err)
+	}
+	p.Tags, p.Entities = text.TagsOf(found), text.Leading(found, users)
+	return nil
+}
+
+// targetFormer is target for a text that an earlier build has read. The post keeps the
+// hashtags and mentions that it found. If it is not known which user a name meant, a mention
+// has no user.
+func targetFormer(p *social.Post, found []text.Entity, edited bool) {
+	for _, tag := range text.FormerTags(p.Text) {
+		if tag = text.FoldTag(tag); tag != "" && !slices.Contains(p.Tags, tag) {
+			p.Tags = append(p.Tags, tag)
+		}
+	}
+	if len(p.Mentions) == 0 {
+		p.Entities = text.Leading(found, nil)
+		return
+	}
+	names := text.FormerNames(p.Text)
+	if edited || len(names) != len(p.Mentions) { // some names were nobody's
+		p.Entities = found
+		return
+	}
+	users := map[string]string{}
+	for i, name := range names {
+		users[name] = p.Mentions[i]
+	}
+	p.Entities = text.Leading(found, users)
+}

@@ -1,0 +1,378 @@
+package schema
+
+import (
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Liked is the key of the fact that a user likes a post.
+func Liked(user, post string) store.Key { return pair(FamilyLiked, user, post) }
+
+// Like is the key of Liked's mirror beside the post.
+func Like(post, user string) store.Key { return pair(FamilyLike, post, user) }
+
+// Reposted is the key of a user's repost of a post. The row holds the repost's id.
+func Reposted(user, post string) store.Key { return pair(FamilyReposted, user, post) }
+
+// Repost is the key of Reposted's mirror beside the post.
+func Repost(post, user string) store.Key { return pair(FamilyRepost, post, user) }
+
+// Bookmarked is the key of a user's bookmark of a post.
+func Bookmarked(user, post string) store.Key { return pair(FamilyBookmarked, user, post) }
+
+// Pinned is the key of a post that its author shows first. The post has FieldPinned.
+func Pinned(user, post string) store.Key { return pair(FamilyPinned, user, post) }
+
+// Vote is the key of a user's vote in the poll of a post. Its value has a byte for each choice. Votes
+// on both sides of a split are births of one row, of which the last counts.
+func Vote(post, user string) store.Key { return pair(FamilyVote, post, user) }
+
+// Reply is the key, beside a post, of a reply to it.
+func Reply(post, reply string) store.Key { return pair(FamilyReply, post, reply) }
+
+// Uncounted is the key, beside a post's Reply row, that marks the reply as not public. It
+// is left out of the number of replies, which everybody sees.
+func Uncounted(post, reply string) store.Key { return pair(FamilyUncounted, post, reply) }
+
+// Tagged is the key of the fact that a post has a hashtag, which must be folded.
+func Tagged(tag, post string) store.Key {
+	return store.Key{Slot: tagSlot(tag), Family: FamilyTagged, Sort: tag + separator + post}
+}
+
+// TaggedWith selects rows of Tagged like Of.
+func TaggedWith(tag, after string, reverse bool, limit int) store.Range {
+	r := store.Range{Slot: tagSlot(tag), Family: FamilyTagged, Prefix: tag + separator, Reverse: reverse, Limit: limit}
+	if after != "" {
+		r.After = r.Prefix + after
+	}
+	return r
+}
+
+func tagSlot(tag string) store.Slot { return store.Slot(uint16(xxh3.HashString("tag\x00" + tag))) }
+
+// Mentioned is the key of the fact that a post mentions a user.
+func Mentioned(user, post string) store.Key { return pair(FamilyMentioned, user, post) }
+
+// Edit is the key of a later text of a post. The edit's id contains its time.
+func Edit(post, edit string) store.Key { return pair(FamilyEdit, post, edit) }
+
+// EncodeTexts returns the value of FieldTags, FieldMentions and FieldEditMentions.
+func EncodeTexts(texts []string) []byte { return encode(texts) }
+
+func decodeTexts(row crdt.Row, field uint8) ([]string, error) {
+	f, ok := row.Field(field)
+	if !ok {
+		return nil, nil
+	}
+	var texts []string
+	if err := decoding.Unmarshal(f.Value, &texts); err != nil {
+		return nil, fmt.Errorf("%w: field %d: %w", ErrMalformed, field, err)
+	}
+	return texts, nil
+}
+
+// NewAuthorPost returns the mutation that adds a post to its author's list, with the fields that
+// fan-out needs. Answered is the author of the post that p replies to, or "" if fan-out
+// does not need it.
+func NewAuthorPost(p social.Post, answered string) store.Mutation {
+	m := store.Mutation{Key: AuthorPost(p.Author, p.ID), Op: store.Put, Value: EncodeAudience(p)}
+	if p.Visibility == social.Public && len(p.Tags) > 0 {
+		m.Fields = append(m.Fields, store.FieldValue{ID: FieldTags, Value: EncodeTexts(text.ListedAs(p.Text, p.Tags))})
+	}
+	if len(p.Mentions) > 0 {
+		m.Fields = append(m.Fields, store.FieldValue{ID: FieldMentions, Value: EncodeTexts(p.Mentions)})
+	}
+	if p.ReplyTo != "" {
+		m.Fields = append(m.Fields, store.FieldValue{ID: FieldReplyTo, Value: []byte(p.ReplyTo)})
+	}
+	if answered != "" {
+		m.Fields = append(m.Fields, store.FieldValue{ID: FieldReplyAuthor, Value: []byte(answered)})
+	}
+	return m
+}
+
+// Links are what else is derived from a post: where it is listed besides home timelines.
+type Links struct {
+	Tags        []string
+	Mentions    []string
+	ReplyTo     string
+	ReplyAuthor string // of ReplyTo
+}
+
+// DecodeLinks reads an author post row.
+func DecodeLinks(row crdt.Row) (l Links, err error) {
+	if l.Tags, err = decodeTexts(row, FieldTags); err != nil {
+		return l, err
+	}
+	if l.Mentions, err = decodeTexts(row, FieldMentions); err != nil {
+		return l, err
+	}
+	f, _ := row.Field(FieldReplyTo)
+	l.ReplyTo = string(f.Value)
+	f, _ = row.Field(FieldReplyAuthor)
+	l.ReplyAuthor = string(f.Value)
+	return l, nil
+}
+
+// Revision is a later text of a post.
+type Revision struct {
+	social.PostVersion
+	// Mentions are the users that the text mentions, if the row records them.
+	Mentions []string
+}
+
+// DecodeEdit reads an edit row.
+func DecodeEdit(row crdt.Row) (Revision, error) {
+	value, err := birthValue(row)
+	if err != nil {
+		return Revision{}, err
+	}
+	var r Revision
+	if r.PostVersion, err = decodeEdit(value); err != nil {
+		return Revision{}, err
+	}
+	r.Mentions, err = decodeTexts(row, FieldEditMentions)
+	return r, err
+}
+
+// RepostRemoval returns the mutations that delete a user's reposts of a post. Row is the one
+// under Reposted and names them. A repost that it does not name yet keeps its entry there, since
+// nothing else leads to it.
+func RepostRemoval(user, post string, row crdt.Row) []store.Mutation {
+	removal := store.Mutation{Key: Reposted(user, post), Op: store.Remove, Ends: []causal.Dot{}}
+	var ms []store.Mutation
+	for _, birth := range row.Births {
+		removal.Ends = append(removal.Ends, birth.Dot)
+		ms = append(ms, PostRemoval(user, string(birth.Value))...)
+	}
+	return append(ms, removal)
+}
+
+// postRecord is the birth value of a post row.
+type postRecord struct {
+	_          struct{} `cbor:",toarray"`
+	Version    uint8
+	Author     string
+	Text       string
+	Visibility uint8
+	ReplyTo    string
+	Mentions   []string
+}
+
+// audienceRecord is the birth value of an author post row: the audience of the post,
+// which is needed even after the post is gone. Mentions are kept for direct posts only.
+type audienceRecord struct {
+	_          struct{} `cbor:",toarray"`
+	Version    uint8
+	Visibility uint8
+	Mentions   []string
+}
+
+// editRecord is the value of a post's FieldEdit. It is a single register, so that a text
+// is never combined with the time of another.
+type editRecord struct {
+	_       struct{} `cbor:",toarray"`
+	Version uint8
+	At      int64 // Unix milliseconds
+	Text    string
+}
+
+// visibilities are the numbers of social's visibilities on disk.
+var visibilities = [...]social.Visibility{1: social.Public, 2: social.Followers, 3: social.Direct}
+
+func visibilityNumber(v social.Visibility) uint8 {
+	for n, known := range visibilities {
+		if n > 0 && known == v {
+			return uint8(n)
+		}
+	}
+	panic("schema: unknown visibility " + string(v)) // services validate it
+}
+
+func visibility(n uint8) (social.Visibility, error) {
+	if n == 0 || int(n) >= len(visibilities) {
+		return "", fmt.Errorf("%w: visibility %d", ErrMalformed, n)
+	}
+	return visibilities[n], nil
+}
+
+// EncodePost returns the birth value of a post row. The id and the time are in the
+// key.
+func EncodePost(p social.Post) []byte {
+	return encodePostRecord(postRecord{
+		Version: postVersion, Author: p.Author, Text: p.Text,
+		Visibility: visibilityNumber(p.Visibility), ReplyTo: p.ReplyTo, Mentions: p.Mentions,
+	})
+}
+
+// DecodePost reads the post row of an id.
+func DecodePost(id string, row crdt.Row) (social.Post, error) {
+	value, err := birthValue(row)
+	if err != nil {
+		return social.Post{}, err
+	}
+	rec, err := decodePostRecord(value)
+	if err != nil {
+		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
+	}
+	p := social.Post{ID: id, Author: rec.Author, Text: rec.Text, ReplyTo: rec.ReplyTo, CreatedAt: social.TimeOf(id), Mentions: rec.Mentions}
+	if p.Visibility, err = visibility(rec.Visibility); err != nil {
+		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
+	}
+	if f, ok := row.Field(FieldEdit); ok {
+		edit, err := decodeEdit(f.Value)
+		if err != nil {
+			return social.Post{}, fmt.Errorf("edit of post %s: %w", id, err)
+		}
+		p.Text, p.EditedAt = edit.Text, &edit.At
+		if m, ok := row.Field(FieldEditMentions); ok && m.Dot == f.Dot {
+			if p.Mentions, err = decodeTexts(row, FieldEditMentions); err != nil {
+				return social.Post{}, fmt.Errorf("edit of post %s: %w", id, err)
+			}
+		}
+	}
+	if f, ok := row.Field(FieldRepostOf); ok {
+		p.RepostOf = string(f.Value)
+	}
+	if err := target(&p, row); err != nil {
+		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
+	}
+	if f, ok := row.Field(FieldImported); ok {
+		at, err := decodeTime(f.Value)
+		if err != nil {
+			return social.Post{}, fmt.Errorf("import of post %s: %w", id, err)
+		}
+		p.ImportedAt = &at
+	}
+	err = decodeExtras(&p, row)
+	return p, err
+}
+
+// Extras returns the fields of the row of a new post for what it has besides its text.
+func Extras(p social.Post) (fields []store.FieldValue) {
+	if len(p.Media) > 0 {
+		fields = append(fields, store.FieldValue{ID: FieldMedia, Value: EncodeMedia(p.Media)})
+	}
+	if p.Poll != nil {
+		fields = append(fields, store.FieldValue{ID: FieldPoll, Value: Document(p.Poll)})
+	}
+	for _, f := range []store.FieldValue{Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote)} {
+		if len(f.Value) > 0 {
+			fields = append(fields, f)
+		}
+	}
+	return fields
+}
+
+func decodeExtras(p *social.Post, row crdt.Row) (err error) {
+	if len(row.Fields) == 0 {
+		return nil
+	}
+	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
+	p.Sensitive = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked)
+	if f, ok := row.Field(FieldMedia); ok {
+		if p.Media, err = decodeMedia(f.Value); err != nil {
+			return fmt.Errorf("media of post %s: %w", p.ID, err)
+		}
+	}
+	if f, ok := row.Field(FieldPoll); ok {
+		p.Poll = new(social.Poll)
+		if err := decodeDocument(f.Value, p.Poll); err != nil {
+			return fmt.Errorf("poll of post %s: %w", p.ID, err)
+		}
+	}
+	return nil
+}
+
+func decodeEdit(value []byte) (social.PostVersion, error) {
+	var edit editRecord
+	if err := decode(value, &edit, &edit.Version, editVersion); err != nil {
+		return social.PostVersion{}, err
+	}
+	at := time.UnixMilli(edit.At).UTC()
+	if at.Year() < 0 || at.Year() > 9999 { // beyond what RFC 3339 can say
+		return social.PostVersion{}, ErrMalformed
+	}
+	return social.PostVersion{Text: edit.Text, At: at}, nil
+}
+
+// OriginalText returns the first text of a post.
+func OriginalText(row crdt.Row) (string, error) {
+	value, err := birthValue(row)
+	if err != nil {
+		return "", err
+	}
+	rec, err := decodePostRecord(value)
+	if err != nil {
+		return "", fmt.Errorf("post: %w", err)
+	}
+	return rec.Text, nil
+}
+
+// EncodeTime returns the value of FieldImported. The time is kept to the
+// millisecond.
+func EncodeTime(at time.Time) []byte {
+	return binary.BigEndian.AppendUint64(nil, uint64(at.UnixMilli()))
+}
+
+func decodeTime(value []byte) (time.Time, error) {
+	if len(value) != 8 {
+		return time.Time{}, ErrMalformed
+	}
+	at := time.UnixMilli(int64(binary.BigEndian.Uint64(value))).UTC()
+	if at.Year() < 0 || at.Year() > 9999 { // beyond what RFC 3339 can say
+		return time.Time{}, ErrMalformed
+	}
+	return at, nil
+}
+
+// EncodeEdit returns the value of a post's FieldEdit, and of the edit's row. The time is
+// kept to the millisecond. The users that the text mentions are in FieldEditMentions of
+// both rows, so that builds that do not know this field can read the text.
+func EncodeEdit(at time.Time, to string) []byte {
+	return encode(editRecord{Version: editVersion, At: at.UnixMilli(), Text: to})
+}
+
+// Audience says who may see a post.
+type Audience struct {
+	Visibility social.Visibility
+	Mentions   []string // of a direct post
+}
+
+// EncodeAudience returns the birth value of the author post row of p.
+func EncodeAudience(p social.Post) []byte {
+	if p.Visibility == social.Public {
+		return []byte(publicAudience)
+	}
+	rec := audienceRecord{Version: audienceVersion, Visibility: visibilityNumber(p.Visibility)}
+	if p.Visibility == social.Direct {
+		rec.Mentions = p.Mentions
+	}
+	return encode(rec)
+}
+
+// DecodeAudience reads an author post row.
+func DecodeAudience(row crdt.Row) (Audience, error) {
+	value, err := birthValue(row)
+	if err != nil {
+		return Audience{}, err
+	}
+	if string(value) == publicAudience {
+		return Audience{Visibility: social.Public}, nil
+	}
+	var rec audienceRecord
+	if err := decode(value, &rec, &rec.Version, audienceVersion); err != nil {
+		return Audience{}, fmt.Errorf("audience: %w", err)
+	}
+	v, err := visibility(rec.Visibility)
+	return Audience{Visibility: v, Mentions: rec.Mentions}, err
+}

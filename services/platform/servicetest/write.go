@@ -1,0 +1,191 @@
+package servicetest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// replica is the replica in all dots of a Store.
+const replica causal.Replica = 1
+
+// Write implements store.Rows. Like the real store, it refuses a write that spans
+// partitions or names a row twice.
+func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error) {
+	if err := ctx.Err(); err != nil {
+		return store.Receipt{}, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	keys := make([]store.Key, len(w.Mutations))
+	for i, m := range w.Mutations {
+		keys[i] = m.Key
+	}
+	if s.fail != nil {
+		if err := s.fail(keys, true); err != nil {
+			return store.Receipt{}, err
+		}
+	}
+	p, err := s.check(w)
+	if err != nil {
+		return store.Receipt{}, err
+	}
+	receipt := store.Receipt{Partition: p}
+	dot := s.nextDot()
+	if changes := s.changesOf(w, dot); len(changes) > 0 {
+		receipt.Dot, receipt.Copies = dot, 1
+		s.writes++
+		s.apply(dot, changes)
+	}
+	store.RequestOf(ctx).Record(receipt)
+	return receipt, nil
+}
+
+// check returns the partition of a write, or an error if the write cannot be applied. It
+// sorts the write's fields.
+func (s *Store) check(w store.Write) (store.Partition, error) {
+	p := PartitionOf(w.Mutations[0].Key.Slot)
+	named := map[store.Key]bool{}
+	for _, m := range w.Mutations {
+		if PartitionOf(m.Key.Slot) != p || named[m.Key] {
+			return p, fmt.Errorf("servicetest: write spans partitions or names %v twice", m.Key)
+		}
+		named[m.Key] = true
+		if err := declared(m); err != nil {
+			return p, err
+		}
+		slices.SortFunc(m.Fields, func(a, b store.FieldValue) int { return int(a.ID) - int(b.ID) })
+		switch exists := s.rows[m.Key].Exists(); {
+		case m.If == store.IfAbsent && exists:
+			return p, store.ErrExists
+		case m.If == store.IfExists && !exists:
+			return p, store.ErrNotFound
+		}
+	}
+	return p, nil
+}
+
+// declared returns an error if services/platform/schema does not declare the mutation's kind of row
+// and its fields.
+func declared(m store.Mutation) error {
+	kind := schema.KindOf(m.Key.Family)
+	if kind.Name == "" {
+		return fmt.Errorf("servicetest: declare family %d in the table of services/platform/schema/families.go", m.Key.Family)
+	}
+	for _, f := range m.Fields {
+		if schema.FieldName(m.Key.Family, f.ID) == "" {
+			return fmt.Errorf("servicetest: declare field %d of %s in services/platform/schema/fields.go", f.ID, kind.Name)
+		}
+	}
+	return nil
+}
+
+// changesOf returns the deltas that a write makes to its rows.
+func (s *Store) changesOf(w store.Write, dot causal.Dot) map[store.Key]crdt.Row {
+	now := s.clock.Now()
+	changes := map[store.Key]crdt.Row{}
+	for _, m := range w.Mutations {
+		row := s.rows[m.Key]
+		var change crdt.Row
+		switch m.Op {
+		case store.Put:
+			change = row.Put(dot, now, m.Value)
+			for _, f := range m.Fields {
+				change.Fields = append(change.Fields, crdt.Field{ID: f.ID, Birth: dot, Dot: dot, Time: now, Value: f.Value})
+			}
+		case store.Remove:
+			change = row.Remove()
+		case store.Update:
+			for _, f := range m.Fields {
+				change.Fields = append(change.Fields, row.Update(dot, now, f.ID, f.Value).Fields...)
+			}
+		}
+		if m.Ends != nil {
+			change = change.EndingOnly(m.Ends)
+		}
+		if !change.IsZero() {
+			changes[m.Key] = change
+		}
+	}
+	return changes
+}
+
+func (s *Store) nextDot() causal.Dot {
+	return causal.Dot{Replica: replica, Seq: s.seen.Max(replica) + 1}
+}
+
+// apply merges changes, appends them to the change log, and notifies invalidators and
+// subscribers. The caller holds s.mu.
+func (s *Store) apply(dot causal.Dot, changes map[store.Key]crdt.Row) {
+	var keys []store.Key
+	for k, change := range changes {
+		before, stored := s.rows[k]
+		s.rows[k] = crdt.Merge(before, s.seen, change, causal.Nothing{})
+		keys = append(keys, k)
+		if !stored {
+			at, _ := slices.BinarySearchFunc(s.order, k, compare)
+			s.order = slices.Insert(s.order, at, k)
+		}
+	}
+	s.seen.Add(dot)
+	slices.SortFunc(keys, compare)
+	s.seq++
+	s.changes = append(s.changes, store.Change{Seq: s.seq, Partition: PartitionOf(keys[0].Slot), Dot: dot, Keys: keys})
+	for _, invalidate := range s.invalidate {
+		invalidate(keys)
+	}
+	for _, sub := range s.subs {
+		select {
+		case sub <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// Changes implements store.ChangeLog.
+func (s *Store) Changes(_ context.Context, after uint64, limit int) ([]store.Change, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	rest := s.changes[min(after, s.seq):]
+	return slices.Clone(rest[:min(limit, len(rest))]), nil
+}
+
+// Last implements store.ChangeLog.
+func (s *Store) Last() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.seq
+}
+
+// Appended implements store.ChangeLog.
+func (s *Store) Appended(...store.Family) (<-chan struct{}, func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sub := make(chan struct{}, 1)
+	s.subs = append(s.subs, sub)
+	return sub, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.subs = slices.DeleteFunc(s.subs, func(c chan struct{}) bool { return c == sub })
+	}
+}
+
+// Cursor implements store.ChangeLog.
+func (s *Store) Cursor(_ context.Context, consumer string) (uint64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.cursors[consumer], nil
+}
+
+// SaveCursor implements store.ChangeLog.
+func (s *Store) SaveCursor(_ context.Context, consumer string, seq uint64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cursors[consumer] = seq
+	return nil
+}
