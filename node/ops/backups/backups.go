@@ -44,7 +44,7 @@ type Config struct {
 const (
 	// protoBackups asks a node whether it takes the backups of a cluster: a question -> an
 	// answer, both in JSON.
-	protoBackups = "node/ops/backups"
+	protoBackups = "node/backups"
 	askTimeout   = 5 * time.Second
 	// lookEvery is the longest pause between two looks at whose turn it is, and the
 	// shortest after a failure.

@@ -19,10 +19,10 @@ import (
 const (
 	// protoHistory asks a node for its past load: a pastQuestion -> a client.NodeHistory,
 	// both in JSON.
-	protoHistory = "node/ops/history"
+	protoHistory = "node/history"
 	// protoOthers asks a node for what it remembers of the load of others: a pastQuestion ->
 	// a list of client.NodeHistory, both in JSON.
-	protoOthers = "node/ops/history/others"
+	protoOthers = "node/history/others"
 	// protoEvents asks a node what it saw happen: nothing -> a list of client.Event in JSON.
 	protoEvents = "node/events"
 )
