@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/validation"
 
 	"grapevine/node/client"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -131,6 +132,10 @@ func (x *exchange) faultOf(err error) *fault {
 	var known *fault
 	if errors.As(err, &known) {
 		return known
+	}
+	var limit *ratelimit.Error
+	if errors.As(err, &limit) {
+		return limited(limit.RetryAfter, limit.Reason)
 	}
 	entry := -1
 	for i := range faults {
