@@ -61,8 +61,8 @@ func parse(tree fs.FS, name string) (source, error) {
 }
 
 func inspectPackage(pkg string, sources []source) (violations []string) {
-	if _, ok := floorOf(pkg); !ok {
-		return []string{fmt.Sprintf("%s: package %s is on no floor: "+
+	if _, ok := layerOf(pkg); !ok {
+		return []string{fmt.Sprintf("%s: package %s is in no layer: "+
 			"add it to the table, so that who may import it is decided", sources[0].path, pkg)}
 	}
 	if what := commentViolation(sources); what != "" {
@@ -108,18 +108,18 @@ func importViolation(s source, imported string) string {
 // houseViolation returns what is wrong with the import of a package of this module, or
 // "".
 func houseViolation(s source, target string) string {
-	from, _ := floorOf(s.pkg)
-	to, ok := floorOf(target)
+	from, _ := layerOf(s.pkg)
+	to, ok := layerOf(target)
 	helper := slices.Contains(helpers, target)
 	switch {
 	case !ok:
-		return "package " + target + " is on no floor: add it to the table, so that who may import it is decided"
+		return "package " + target + " is in no layer: add it to the table, so that who may import it is decided"
 	case helper && !s.test && !slices.Contains(helpers, s.pkg):
 		return target + " is for tests, and shipped code must not carry its weight"
 	case s.test && (helper || to <= from || strings.HasSuffix(s.ast.Name.Name, "_test")):
 		return ""
 	case s.test:
-		return fmt.Sprintf("a test within a package imports its own floor (%d) and lower ones, not %d: "+
+		return fmt.Sprintf("a test within a package imports its own layer (%d) and lower ones, not %d: "+
 			"what needs more tests from without, in a package of its own", from, to)
 	case isService(s.pkg) && !isService(target) && !strings.HasPrefix(target, "crdt") && target != "store":
 		return "services know the ports of the store and nothing of what carries them out, so that they run over any"
@@ -128,7 +128,7 @@ func houseViolation(s source, target string) string {
 	case to == from && isService(target):
 		return "services never import one another: each declares the one or two methods that it needs"
 	}
-	return fmt.Sprintf("packages import strictly lower floors, and %s is on %d, %s on %d: "+
+	return fmt.Sprintf("packages import strictly lower layers, and %s is on %d, %s on %d: "+
 		"commands go down by function call, facts come up by reading a change log", s.pkg, from, target, to)
 }
 
@@ -170,18 +170,18 @@ func doesIO(imported string) bool {
 
 func isService(pkg string) bool { return strings.HasPrefix(pkg, "services/") }
 
-// floorOf returns the floor of a package, if it has one.
-func floorOf(pkg string) (int, bool) {
-	for floor, packages := range floors {
+// layerOf returns the layer of a package, if it has one.
+func layerOf(pkg string) (int, bool) {
+	for layer, packages := range layers {
 		if covers(packages, pkg) {
-			return floor, true
+			return layer, true
 		}
 	}
 	return 0, false
 }
 
 // sameFamily reports whether one package may import the other although they share a
-// floor.
+// layer.
 func sameFamily(from, to string) bool {
 	return slices.ContainsFunc(families, func(family []string) bool {
 		return matches(family[0], from) && covers(family, to) && from != to

@@ -11,11 +11,11 @@ import (
 	"testing/fstest"
 )
 
-// floors lists every package; a path that ends in /... stands for a tree. A package
-// imports strictly lower floors: commands go down by function call, facts come up by
-// reading a change log. Tests in the package itself may also import its own floor; tests
-// in package x_test may import any floor.
-var floors = [][]string{
+// layers lists every package; a path that ends in /... stands for a tree. A package
+// imports strictly lower layers: commands go down by function call, facts come up by
+// reading a change log. Tests in the package itself may also import its own layer; tests
+// in package x_test may import any layer.
+var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/workerpool", "services/platform/ratelimit"},
 	1: {"store", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/storetest", "store/archive"},
@@ -28,7 +28,7 @@ var floors = [][]string{
 	9: {"cmd/grapevine"},
 }
 
-// families are groups of packages on one floor that belong together. The first may import
+// families are groups of packages in one layer that belong together. The first may import
 // the others, and the packages of a tree may import each other.
 var families = [][]string{
 	{"crdt", "crdt/causal", "crdt/hlc"},
@@ -61,7 +61,7 @@ var boundaries = []boundary{
 	{"github.com/hashicorp/...", []string{"p2p/swim"}, false,
 		"memberlist stays behind p2p.Members, or liveness could not be simulated"},
 	{"github.com/dgraph-io/...", []string{"store/badgerdb", "testnet/internal/bench"}, false,
-		"Badger stays behind store.Engine; the benchmark measures it bare as its floor"},
+		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
 	{"github.com/tidwall/btree", []string{"store/memdb"}, false,
 		"an ordered map of one's own beside an engine would be a second copy of the truth"},
 	{"github.com/blevesearch/...", []string{"services/search/segments"}, false,
@@ -130,12 +130,12 @@ func TestArchitectureRulesHold(t *testing.T) {
 func TestArchitectureCheckerSeesViolations(t *testing.T) {
 	const doc = "// Package p is here.\npackage p\n"
 	for _, c := range []struct{ name, path, source, want string }{
-		{"a package on no floor", "store/extra/p.go", doc, "is on no floor"},
-		{"an import of a higher floor", "store/p.go", doc + `import _ "grapevine/store/ring"`, "strictly lower floors"},
-		{"an import of the same floor", "services/users/p.go", doc + `import _ "grapevine/services/posts"`, "never import one another"},
-		{"an import within a family upwards", "crdt/causal/p.go", doc + `import _ "grapevine/crdt"`, "strictly lower floors"},
-		{"an import of a package that is not there", "node/p.go", doc + `import _ "grapevine/gone"`, "is on no floor"},
-		{"a test that imports a higher floor", "store/p_test.go", "package p\n" + `import _ "grapevine/store/ring"`, "a test within a package"},
+		{"a package in no layer", "store/extra/p.go", doc, "is in no layer"},
+		{"an import of a higher layer", "store/p.go", doc + `import _ "grapevine/store/ring"`, "strictly lower layers"},
+		{"an import of the same layer", "services/users/p.go", doc + `import _ "grapevine/services/posts"`, "never import one another"},
+		{"an import within a family upwards", "crdt/causal/p.go", doc + `import _ "grapevine/crdt"`, "strictly lower layers"},
+		{"an import of a package that is not there", "node/p.go", doc + `import _ "grapevine/gone"`, "is in no layer"},
+		{"a test that imports a higher layer", "store/p_test.go", "package p\n" + `import _ "grapevine/store/ring"`, "a test within a package"},
 		{"a test helper in shipped code", "store/replica/p.go", doc + `import _ "grapevine/store/storetest"`, "is for tests"},
 		{"a technology outside its adapter", "store/replica/p.go", doc + `import _ "github.com/dgraph-io/badger/v4"`, "Badger stays behind"},
 		{"a technology's part beyond what is allowed", "p2p/swim/p.go", doc + `import _ "github.com/libp2p/go-libp2p/core/host"`, "stays behind p2p's ports"},
@@ -182,15 +182,15 @@ func TestArchitectureCheckerAllowsWhatFollowsTheRules(t *testing.T) {
 	}
 }
 
-func TestEveryPackageIsOnOneFloor(t *testing.T) {
-	seen := slices.Concat(floors...)
+func TestEveryPackageIsOnOneLayer(t *testing.T) {
+	seen := slices.Concat(layers...)
 	slices.Sort(seen)
 	if once := slices.Compact(slices.Clone(seen)); len(once) != len(seen) {
 		t.Errorf("a package is listed twice in %q", seen)
 	}
 	for _, p := range slices.Concat(helpers, pure) {
 		if !slices.Contains(seen, p) {
-			t.Errorf("%s is on no floor", p)
+			t.Errorf("%s is in no layer", p)
 		}
 	}
 }

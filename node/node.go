@@ -1,4 +1,4 @@
-// Package node wires a node together from the packages of the lower floors. The command,
+// Package node wires a node together from the packages of the lower layers. The command,
 // the testnet and the simulations all use it.
 package node
 
@@ -126,21 +126,21 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	accounts, err := users.New(users.Config{
-		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Loans: n.store, Mixed: mixed, Ended: n.logInEnded,
+		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Mixed: mixed, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, Policy: rules, Mail: letters,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
 	}
-	relations, err := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Current: n.store.Current, Loans: n.store})
+	relations, err := graph.New(graph.Config{Rows: n.store, Users: accounts, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store})
 	if err != nil {
 		return fmt.Errorf("graph: %w", err)
 	}
-	texts, err := posts.New(posts.Config{Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current, Loans: n.store})
+	texts, err := posts.New(posts.Config{Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store})
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Loans: n.store, Now: n.deps.Now})
+	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Subscriptions: n.store, Now: n.deps.Now})
 	if err != nil {
 		return fmt.Errorf("timelines: %w", err)
 	}

@@ -57,7 +57,7 @@ func TestWhatFollowsFromActsInBadWeatherIsWhatFollowsFromTheirEnd(t *testing.T) 
 	}
 }
 
-// storm is a simulation with random faults. An author with three followers is broad.
+// storm is a simulation with random faults. An author with three followers is high-follower.
 type storm struct {
 	*simulation
 	random   *rand.Rand
@@ -205,7 +205,7 @@ func (s *storm) tell() {
 // follows returns an error if a node shows anything but the consequences of the actions
 // that stand.
 func (s *storm) follows(on int) error {
-	if err := s.mirrored(on); err != nil {
+	if err := s.paired(on); err != nil {
 		return err
 	}
 	for _, who := range s.accounts {
@@ -219,9 +219,9 @@ func (s *storm) follows(on int) error {
 	return nil
 }
 
-// mirrored checks that each row has its mirror row, and each mirror its original.
-func (s *storm) mirrored(on int) error {
-	var keys []store.Key // each row followed by its mirror
+// paired checks that each row has its reverse index row, and each reverse index row its original.
+func (s *storm) paired(on int) error {
+	var keys []store.Key // each row followed by its reverse index row
 	for _, who := range s.accounts {
 		for _, other := range s.accounts {
 			keys = append(keys,
@@ -240,8 +240,8 @@ func (s *storm) mirrored(on int) error {
 		return err
 	})
 	for i := 0; i < len(rows); i += 2 {
-		if source, mirror := rows[i], rows[i+1]; source.Exists() != mirror.Exists() {
-			return fmt.Errorf("%s exists: %v, and its mirror: %v", keys[i], source.Exists(), mirror.Exists())
+		if source, reverse := rows[i], rows[i+1]; source.Exists() != reverse.Exists() {
+			return fmt.Errorf("%s exists: %v, and its mirror: %v", keys[i], source.Exists(), reverse.Exists())
 		}
 	}
 	return nil

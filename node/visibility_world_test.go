@@ -37,7 +37,7 @@ var (
 	mutes  = map[string][]string{"muter": {"ada"}, "ada": {"muted"}}
 )
 
-func barred(a, b string) bool {
+func blocked(a, b string) bool {
 	return slices.Contains(blocks[a], b) || slices.Contains(blocks[b], a)
 }
 
@@ -57,7 +57,7 @@ func (n *note) open(to string) bool {
 	switch {
 	case n.by == to:
 		return true
-	case barred(n.by, to):
+	case blocked(n.by, to):
 		return false
 	case n.to == social.Followers:
 		return slices.Contains(follows[to], n.by)
@@ -222,7 +222,7 @@ func (w *world) relate() {
 	}
 	for _, who := range people {
 		for _, other := range follows[who] {
-			if !barred(who, other) {
+			if !blocked(who, other) {
 				w.does(nil, who, "PUT", "/v1/users/@"+who+"/following/@"+other, nil)
 			}
 		}
@@ -267,7 +267,7 @@ func (w *world) keep() {
 			return w.create(who, "/v1/lists", map[string]string{"title": "the list of " + who})
 		})
 		for _, member := range onLists {
-			if who != member && !barred(who, member) {
+			if who != member && !blocked(who, member) {
 				w.does(among(who), who, "PUT", "/v1/lists/"+w.ids["list-"+who]+"/members/@"+member, nil)
 			}
 		}
@@ -329,7 +329,7 @@ func (w *world) talk() {
 		w.on(post, "ada", "DELETE", "", nil)
 	}
 	for _, who := range []string{"ada", "stranger", "blocked", "blocker", "eve"} {
-		w.does(func(viewer string) bool { return viewer != visitor && !barred(viewer, who) }, who, "POST", "/v1/notifications",
+		w.does(func(viewer string) bool { return viewer != visitor && !blocked(viewer, who) }, who, "POST", "/v1/notifications",
 			map[string]string{"channel": "news", "message": "a message of " + who})
 	}
 	w.write(note{name: "last-public", by: "eve", to: social.Public, text: "a common end #grape"})

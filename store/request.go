@@ -40,7 +40,7 @@ type Request struct {
 	// or write.
 	ID string
 	// Brief promises that the call waits for no events, so that rows as they were when it began
-	// will do. Only then are Loans used.
+	// will do. Only then are Subscriptions used.
 	Brief bool
 
 	missed atomic.Bool
@@ -105,8 +105,8 @@ func (r *Request) Miss() {
 // Missed reports whether Miss was called. Reads that another node serves do not tell.
 func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
 
-// Borrows reports whether Loans are good enough for a request, which may be nil.
-func (r *Request) Borrows() bool { return r != nil && r.Brief && r.Consistency == One }
+// AllowsSubscriptions reports whether Subscriptions are good enough for a request, which may be nil.
+func (r *Request) AllowsSubscriptions() bool { return r != nil && r.Brief && r.Consistency == One }
 
 // Began returns the time of its first call, by a clock of the store.
 func (r *Request) Began(now uint64) uint64 {

@@ -204,13 +204,14 @@ type ChangeLog interface {
 // block, nor keep the slice.
 type Invalidator func(keys []Key)
 
-// Loans lets caches keep rows of slots that this node does not own, and of which no Invalidator is
-// told. A value is cached with the Version from before its rows were read, if they were Borrowed then.
-type Loans interface {
-	// Borrowed reports whether values of a slot whose Version still holds are as good as a read from
+// Subscriptions lets caches keep rows of slots that other nodes own, by subscribing to an owner's
+// invalidations. No Invalidator is called for such rows. Instead, a value is cached with the Version
+// from before its rows were read, provided that Subscribed was true then.
+type Subscriptions interface {
+	// Subscribed reports whether values of a slot whose Version still holds are as good as a read from
 	// an owner. It may wait for about one round trip, once for each owner and request.
-	Borrowed(ctx context.Context, slot Slot) bool
-	// Expect begins what Borrowed would wait for, so that these waits overlap.
+	Subscribed(ctx context.Context, slot Slot) bool
+	// Expect begins what Subscribed would wait for, so that these waits overlap.
 	Expect(ctx context.Context, slot Slot)
 	// Version returns a number that changes with the rows of some families in a slot. It is 0 exactly
 	// while this node serves the slot itself.

@@ -47,14 +47,14 @@ func writeBundle(c *console, path string, x examination, d diagnosis) (err error
 func (b bundle) fill(c *console, x examination, d diagnosis) error {
 	err := errors.Join(
 		b.json("findings.json", d),
-		b.json("status.json", statusOf(x.sight)),
-		b.json("ring.json", x.sight.Ring),
+		b.json("status.json", statusOf(x.overview)),
+		b.json("ring.json", x.overview.Ring),
 		b.json("command.json", map[string]any{"at": b.at.UTC(), "go": runtime.Version(), "os": runtime.GOOS + "/" + runtime.GOARCH, "environment": environment()}),
 	)
 	if x.links != nil {
 		err = errors.Join(err, b.json("rtt.json", matrix(x.links)))
 	}
-	for _, r := range x.sight.Nodes {
+	for _, r := range x.overview.Nodes {
 		if r.Health == nil {
 			continue
 		}

@@ -69,9 +69,9 @@ func (v *doctorVerb) Run(c *console) error {
 
 // examination has what the nodes report of themselves.
 type examination struct {
-	sight client.Overview
-	links []answer[client.Links] // nil without the operator token
-	loads []answer[client.Load]
+	overview client.Overview
+	links    []answer[client.Links] // nil without the operator token
+	loads    []answer[client.Load]
 	// earlier is the previous measurement of loads. The counters start with the node, so
 	// only the difference shows the current load.
 	earlier []answer[client.Load]
@@ -89,12 +89,12 @@ func examine(c *console, wait time.Duration, operates bool) (examination, error)
 		return examination{}, c.ctx.Err()
 	}
 	x := examination{earlier: told(before, loadOf)}
-	if x.sight, err = look(c, wait, operates); err != nil {
+	if x.overview, err = look(c, wait, operates); err != nil {
 		return x, err
 	}
-	x.loads = told(x.sight, loadOf)
+	x.loads = told(x.overview, loadOf)
 	if operates {
-		x.links = told(x.sight, linksOf)
+		x.links = told(x.overview, linksOf)
 	}
 	return x, nil
 }
@@ -142,15 +142,15 @@ func checks() []check {
 
 // diagnose runs all checks. It is pure.
 func (x examination) diagnose() diagnosis {
-	d := diagnosis{Cluster: x.sight.Ring.Cluster, Findings: []diagnosed{}, Checks: []string{}, Unlooked: []string{}, Unseen: []string{}}
-	members := make([]client.Member, len(x.sight.Nodes))
-	for i, r := range x.sight.Nodes {
+	d := diagnosis{Cluster: x.overview.Ring.Cluster, Findings: []diagnosed{}, Checks: []string{}, Unlooked: []string{}, Unseen: []string{}}
+	members := make([]client.Member, len(x.overview.Nodes))
+	for i, r := range x.overview.Nodes {
 		members[i] = r.Member
 		if health.Counts(r.Member) && r.Health == nil {
 			d.Unseen = append(d.Unseen, cmp.Or(r.Member.Name, short(r.Member.ID)))
 		}
 	}
-	d.note("status", x.sight.Problems)
+	d.note("status", x.overview.Problems)
 	names := health.NamesOf(members)
 	for _, check := range checks() {
 		if check.measured && x.links == nil {
@@ -292,7 +292,7 @@ func apart(millis float64) string {
 
 func (x examination) missing() (found []client.Finding) {
 	r := matrix(x.links)
-	seen := sightOf(x.sight)
+	seen := reportsOf(x.overview)
 	for _, l := range r.Missing {
 		oneWay := slices.Contains(r.OneWay, l)
 		if seen.Apart(l.From, l.To) || !oneWay && l.From > l.To {
@@ -317,7 +317,7 @@ func (x examination) missing() (found []client.Finding) {
 
 // answering returns the reports of the members of the ring that answer.
 func (x examination) answering() []client.NodeReport {
-	return slices.DeleteFunc(slices.Clone(x.sight.Nodes), func(r client.NodeReport) bool { return r.Health == nil || !health.Counts(r.Member) })
+	return slices.DeleteFunc(slices.Clone(x.overview.Nodes), func(r client.NodeReport) bool { return r.Health == nil || !health.Counts(r.Member) })
 }
 
 // grouped returns the short ids of the nodes by value.
@@ -330,7 +330,7 @@ func grouped(nodes []client.NodeReport, value func(client.NodeReport) string) ma
 }
 
 func (x examination) versions() []client.Finding {
-	mix := sightOf(x.sight).Mixed()
+	mix := reportsOf(x.overview).Mixed()
 	if len(mix) == 0 {
 		return nil
 	}
@@ -350,14 +350,14 @@ func (x examination) misconfigured() (found []client.Finding) {
 			Do:   "start it with --zone NAME of what fails together with it, or none of the nodes with any",
 		})
 	}
-	if n := len(zones); n > 1 && zones[""] == nil && n < x.sight.Ring.Copies {
+	if n := len(zones); n > 1 && zones[""] == nil && n < x.overview.Ring.Copies {
 		found = append(found, client.Finding{
-			What: fmt.Sprintf("there are %s for %d copies of each row: the loss of one zone can take two copies", count(n, "zone"), x.sight.Ring.Copies),
+			What: fmt.Sprintf("there are %s for %d copies of each row: the loss of one zone can take two copies", count(n, "zone"), x.overview.Ring.Copies),
 			Do:   "spread the nodes over as many zones as there are copies",
 		})
 	}
 	found = append(found, unreachable(nodes)...)
-	if x.sight.Ring.Copies == 1 && len(nodes) > 1 {
+	if x.overview.Ring.Copies == 1 && len(nodes) > 1 {
 		found = append(found, client.Finding{
 			What: "the cluster keeps one copy of each row: the loss of any disk loses data",
 			Do:   "back it up with `grapevine backup all.gvb --secret-file FILE`, make a cluster with --copies 3, and restore it there",
@@ -409,7 +409,7 @@ func (x examination) backlogs() (found []client.Finding) {
 
 // stuck finds nodes that keep log entries because another node does not acknowledge them.
 func (x examination) stuck() (found []client.Finding) {
-	seen := sightOf(x.sight)
+	seen := reportsOf(x.overview)
 	for _, v := range x.answering() {
 		s := v.Health.Stability
 		var alive, dead []string
@@ -461,7 +461,7 @@ func unevennesses() []unevenness {
 func (x examination) uneven() (found []client.Finding) {
 	for _, u := range unevennesses() {
 		var with, without []string
-		for _, r := range x.sight.Nodes {
+		for _, r := range x.overview.Nodes {
 			switch {
 			case r.Settings == nil:
 			case slices.Contains(r.Settings.Common, u.setting):

@@ -124,7 +124,7 @@ func cluster(n int) client.Overview {
 		}
 		o.Nodes = append(o.Nodes, r)
 	}
-	o.Verdict = health.Of(sightOf(o))
+	o.Verdict = health.Of(reportsOf(o))
 	return o
 }
 
@@ -160,43 +160,43 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 			"links", "the link between node-a and node-b works one way only"},
 		"a link is slow": {func(x *examination) { x.links[0].said.Links[0].RTTMillis = 400 },
 			"links", "a round trip between nodes node-a and node-b takes 400 ms"},
-		"builds differ": {func(x *examination) { x.sight.Nodes[2].Health.Version = "v2" },
+		"builds differ": {func(x *examination) { x.overview.Nodes[2].Health.Version = "v2" },
 			"versions", "v2 (formats: none numbered) on node-c"},
-		"formats differ": {func(x *examination) { x.sight.Nodes[2].Health.Formats = client.Formats{Data: 1, Wire: 2, Rules: 1} },
+		"formats differ": {func(x *examination) { x.overview.Nodes[2].Health.Formats = client.Formats{Data: 1, Wire: 2, Rules: 1} },
 			"versions", "(formats: data 1, wire 2, rules 1) on node-c"},
 		"a zone is missing": {func(x *examination) {
-			x.sight.Nodes[0].Member.Zone, x.sight.Nodes[1].Member.Zone = "r1", "r2"
+			x.overview.Nodes[0].Member.Zone, x.overview.Nodes[1].Member.Zone = "r1", "r2"
 		}, "configuration", "node node-c has no zone"},
 		"a node tells others the loopback": {func(x *examination) {
-			x.sight.Nodes[0].Member.P2P, x.sight.Nodes[1].Member.P2P = "127.0.0.1:7401", "10.0.0.2:7401"
+			x.overview.Nodes[0].Member.P2P, x.overview.Nodes[1].Member.P2P = "127.0.0.1:7401", "10.0.0.2:7401"
 		}, "configuration", "node node-a tells the others to reach it at 127.0.0.1:7401"},
 		"a setting is not on all nodes": {func(x *examination) {
-			x.sight.Nodes[0].Settings = &client.NodeSettings{Common: []string{"drain-seconds", "tls-cert"}}
-			x.sight.Nodes[1].Settings = &client.NodeSettings{Common: []string{"drain-seconds"}}
+			x.overview.Nodes[0].Settings = &client.NodeSettings{Common: []string{"drain-seconds", "tls-cert"}}
+			x.overview.Nodes[1].Settings = &client.NodeSettings{Common: []string{"drain-seconds"}}
 		}, "settings", "--tls-cert is set on node-a and not on node-b"},
 		"consequences are late": {func(x *examination) {
 			x.loads[0].said.UptimeSeconds, x.loads[0].said.Waiting.Fanout = 9999, 20_000
 		}, "backlogs", "node node-a: 20000 changes wait"},
 		"confirmations do not come": {func(x *examination) {
-			x.sight.Nodes[0].Health.Stability = client.Stability{LogEntries: 2_000_000, WaitsFor: []client.WaitsFor{{Node: "node-b", Alive: true}}}
+			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 2_000_000, WaitsFor: []client.WaitsFor{{Node: "node-b", Alive: true}}}
 		}, "stability", "node node-a keeps 2000000 log entries"},
 		"two nodes are cut off from one another": {func(x *examination) {
-			x.sight.Nodes[0].Sees[1].Alive = false
-			x.sight.Nodes[0].Health.Stability = client.Stability{LogEntries: 5, WaitsFor: []client.WaitsFor{{Node: "node-c"}}}
+			x.overview.Nodes[0].Sees[1].Alive = false
+			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 5, WaitsFor: []client.WaitsFor{{Node: "node-c"}}}
 		}, "status", "node node-a does not reach node node-c"},
 		"a node is down": {func(x *examination) {
-			x.sight.Nodes[2].Health, x.sight.Nodes[2].Error = nil, "refused"
-			x.sight.Nodes[0].Health.Stability = client.Stability{LogEntries: 5, WaitsFor: []client.WaitsFor{{Node: "node-c"}}}
+			x.overview.Nodes[2].Health, x.overview.Nodes[2].Error = nil, "refused"
+			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 5, WaitsFor: []client.WaitsFor{{Node: "node-c"}}}
 		}, "status", "node node-c"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			x := examination{sight: cluster(3), links: meshed(), earlier: loadsAt(1), loads: loadsAt(3)}
+			x := examination{overview: cluster(3), links: meshed(), earlier: loadsAt(1), loads: loadsAt(3)}
 			if d := x.diagnose(); !d.Well || len(d.Checks) != 1+len(checks()) {
 				t.Fatalf("a healthy cluster: %+v", d)
 			}
 			c.harm(&x)
-			x.sight.Verdict = health.Of(sightOf(x.sight))
+			x.overview.Verdict = health.Of(reportsOf(x.overview))
 			d := x.diagnose()
 			if d.Well || len(d.Findings) != 1 || d.Findings[0].Check != c.check || !strings.Contains(d.Findings[0].What, c.want) || d.Findings[0].Do == "" {
 				t.Errorf("%+v", d.Findings)

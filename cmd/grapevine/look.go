@@ -61,13 +61,13 @@ func lookAtEach(ctx context.Context, c *client.Client, wait time.Duration) (o cl
 		}
 		o.Nodes = append(o.Nodes, r)
 	}
-	o.Verdict = health.Of(sightOf(o))
+	o.Verdict = health.Of(reportsOf(o))
 	return o, nil
 }
 
-// sightOf returns the input of the verdict, as far as an overview has it.
-func sightOf(o client.Overview) health.Sight {
-	s := health.Sight{Ring: o.Ring}
+// reportsOf returns the input of the verdict, as far as an overview has it.
+func reportsOf(o client.Overview) health.Reports {
+	s := health.Reports{Ring: o.Ring}
 	for _, r := range o.Nodes {
 		s.Nodes = append(s.Nodes, health.ViewOf(r))
 	}

@@ -75,7 +75,7 @@ func statusOf(o client.Overview) statusReport {
 		Verdict: o.Verdict, Cluster: o.Ring.Cluster, Partitions: o.Ring.Partitions, Copies: o.Ring.Copies,
 		Nodes: []nodeStatus{},
 	}
-	seen := sightOf(o)
+	seen := reportsOf(o)
 	for _, n := range o.Nodes {
 		r.Nodes = append(r.Nodes, rowOf(n, seen.Alive(n.Member.ID)))
 	}

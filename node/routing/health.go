@@ -120,7 +120,7 @@ func (h *health) note(outcome replica.Outcome, took time.Duration, now time.Time
 	case replica.Unreachable:
 		h.shunned, outlier = now.Add(shunTime), true
 		h.fail(1)
-	case replica.NoVerdict:
+	case replica.Inconclusive:
 		return false
 	}
 	return h.judge(outcome == replica.Answered, outlier, now)

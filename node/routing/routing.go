@@ -102,7 +102,7 @@ func (r *Router) heard(node p2p.NodeID, outcome replica.Outcome, now time.Time) 
 	switch write := r.of(replica.OpWrite, node); outcome {
 	case replica.Abandoned, replica.Unreachable:
 		write.silent = now.Add(shunTime)
-	case replica.Answered, replica.Refused, replica.NoVerdict:
+	case replica.Answered, replica.Refused, replica.Inconclusive:
 		write.silent, r.heardOf[node] = time.Time{}, now
 	}
 }

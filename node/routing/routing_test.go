@@ -94,7 +94,7 @@ func TestCallsThatAreNotAnsweredCountBeforeTheyEnd(t *testing.T) {
 	done := w.router.Begin(replica.OpRead, "a")
 	w.now = w.now.Add(50 * time.Millisecond)
 	w.expect(t, "a call waits for its answer", candidates("a", "b"), "b", "a")
-	done(replica.NoVerdict)
+	done(replica.Inconclusive)
 	w.expect(t, "it has ended without a verdict", candidates("a", "b"), "a", "b")
 }
 
@@ -142,7 +142,7 @@ func TestThisNodeWritesWithoutWeighingOthersOnlyIfItWouldComeFirst(t *testing.T)
 		w, nodes := newWorld(), []p2p.NodeID{"a", self, "b"}
 		for range 40 {
 			takes := rapid.SampledFrom([]time.Duration{0, 1, 50, 300, 2000}).Draw(t, "ms") * time.Millisecond
-			outcome := replica.Outcome(rapid.IntRange(0, int(replica.NoVerdict)).Draw(t, "outcome"))
+			outcome := replica.Outcome(rapid.IntRange(0, int(replica.Inconclusive)).Draw(t, "outcome"))
 			w.call(replica.OpWrite, rapid.SampledFrom(nodes).Draw(t, "node"), takes, outcome)
 			if order := w.router.Order(replica.OpWrite, candidates(nodes...)); w.router.WritesHere() && order[0] != self {
 				t.Fatalf("the order is %v", order)
@@ -238,7 +238,7 @@ func TestANodeIsHeardOfWhileItsLastAnswerIsFresh(t *testing.T) {
 	if w.router.Heard("a") {
 		t.Error("heard of a node that has never answered")
 	}
-	w.call(replica.OpScan, "a", time.Millisecond, replica.NoVerdict)
+	w.call(replica.OpScan, "a", time.Millisecond, replica.Inconclusive)
 	if !w.router.Heard("a") {
 		t.Error("not heard of a node that has just answered")
 	}

@@ -11,5 +11,5 @@
 // Everything is bounded: bytes queued on a lane, bytes and count of requests in progress
 // per lane, gossip queues, the rate of dialling a dead peer, the unfinished handshakes
 // per address, and the connections and streams of one peer. A peer that repeatedly
-// violates a protocol is barred for a while.
+// violates a protocol is banned for a while.
 package libp2pnet

@@ -33,8 +33,8 @@ func (h *Host) Block(blocked func(p2p.NodeID) bool) {
 }
 
 // keptOut reports whether connections with a peer are currently refused, because it is
-// blocked or barred for its offences.
-func (h *Host) keptOut(id p2p.NodeID) bool { return h.isBlocked(id) || h.offences.barred(id) }
+// blocked or banned for its offences.
+func (h *Host) keptOut(id p2p.NodeID) bool { return h.isBlocked(id) || h.offences.banned(id) }
 
 func (h *Host) isBlocked(id p2p.NodeID) bool {
 	blocked := h.blocked.Load()
@@ -53,8 +53,8 @@ func (g gater) InterceptPeerDial(p peer.ID) bool                 { return g.allo
 func (g gater) InterceptAddrDial(p peer.ID, _ ma.Multiaddr) bool { return g.allows(p) }
 func (g gater) InterceptAccept(network.ConnMultiaddrs) bool      { return true }
 func (g gater) InterceptSecured(_ network.Direction, p peer.ID, _ network.ConnMultiaddrs) bool {
-	if g.h.offences.barred(nodeID(p)) {
-		g.h.metrics.refused.WithLabelValues(refusedBarred).Inc()
+	if g.h.offences.banned(nodeID(p)) {
+		g.h.metrics.refused.WithLabelValues(refusedBanned).Inc()
 	}
 	return g.allows(p)
 }

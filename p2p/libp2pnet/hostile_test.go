@@ -91,7 +91,7 @@ func unharmed(t *testing.T, honest, member *Host) {
 	}
 }
 
-func TestAPeerThatKeepsSendingGarbageIsBarredAndOthersAreNot(t *testing.T) {
+func TestAPeerThatKeepsSendingGarbageIsBannedAndOthersAreNot(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	member, honest := hosts[0], hosts[1]
@@ -99,11 +99,11 @@ func TestAPeerThatKeepsSendingGarbageIsBarredAndOthersAreNot(t *testing.T) {
 	l := lie(t, c, member)
 	eventually(t, "the liar is cut off", func() bool {
 		_, _ = l.say(protocolID("echo"), []byte(strings.Repeat("garbage", 10)))
-		return member.offences.barred(l.id()) && !member.Reachable(l.id())
+		return member.offences.banned(l.id()) && !member.Reachable(l.id())
 	})
 	eventually(t, "a new connection is refused", func() bool {
 		_ = l.connect() // no effect until the liar has noticed the end of the last connection
-		return member.refusedFor(refusedBarred) > 0
+		return member.refusedFor(refusedBanned) > 0
 	})
 	eventually(t, "and does not stay", func() bool { return !member.Reachable(l.id()) })
 	if err := member.Connect(within(t), l.id()); !errors.Is(err, p2p.ErrUnreachable) {
@@ -160,7 +160,7 @@ func TestStreamsWithoutEndAreRefusedBeyondABound(t *testing.T) {
 	unharmed(t, honest, member)
 }
 
-func TestAPeerThatReplacesItsStreamWithoutEndIsBarred(t *testing.T) {
+func TestAPeerThatReplacesItsStreamWithoutEndIsBanned(t *testing.T) {
 	c := newCluster()
 	hosts := c.hosts(t, 2)
 	member, honest := hosts[0], hosts[1]
@@ -168,7 +168,7 @@ func TestAPeerThatReplacesItsStreamWithoutEndIsBarred(t *testing.T) {
 	l := lie(t, c, member)
 	eventually(t, "the liar is cut off", func() bool {
 		_, _ = l.say(protocolID("echo"), appendFrame(nil, frame{kind: kindMessage}))
-		return member.offences.barred(l.id())
+		return member.offences.banned(l.id())
 	})
 	unharmed(t, honest, member)
 }

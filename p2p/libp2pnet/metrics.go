@@ -11,7 +11,7 @@ const gossipProtocol = "gossip"
 // Values of the reason label of refused connections and streams.
 const (
 	refusedStranger    = "stranger"    // the handshake was not completed
-	refusedBarred      = "barred"      // the peer offended too often
+	refusedBanned      = "barred"      // the peer offended too often
 	refusedConnections = "connections" // too many: in total, of the peer or of its address
 	refusedStreams     = "streams"     // too many of the peer
 	refusedProtocol    = "protocol"    // not served here, or not agreed in time

@@ -8,12 +8,12 @@ import (
 	"grapevine/p2p"
 )
 
-// A peer is barred when the total weight of its offences reaches barredAt, and admitted
+// A peer is banned when the total weight of its offences reaches bannedAt, and admitted
 // again when it has decayed to half of that. The weight halves every offenceHalfLife. One
 // burst therefore bars a peer for half a minute, continuous offences until two minutes
 // after their end, and a rare fault not at all.
 const (
-	barredAt        = 8
+	bannedAt        = 8
 	heaviest        = 64
 	offenceHalfLife = 30 * time.Second
 	// maxOffenders bounds the peers that are tracked. A holder of the secret can use any
@@ -38,15 +38,15 @@ type offences struct {
 type offender struct {
 	weight float64 // at the time at
 	at     time.Time
-	barred bool
+	banned bool
 }
 
 func newOffences(now func() time.Time) *offences {
 	return &offences{now: now, peers: map[p2p.NodeID]*offender{}}
 }
 
-// note records an offence and reports whether it caused the peer to be barred.
-func (o *offences) note(id p2p.NodeID, weight float64) (barredNow bool) {
+// note records an offence and reports whether it caused the peer to be banned.
+func (o *offences) note(id p2p.NodeID, weight float64) (bannedNow bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.now()
@@ -58,13 +58,13 @@ func (o *offences) note(id p2p.NodeID, weight float64) (barredNow bool) {
 	}
 	of.decay(now)
 	of.weight = min(of.weight+weight, heaviest)
-	barredNow = !of.barred && of.weight >= barredAt
-	of.barred = of.barred || barredNow
-	return barredNow
+	bannedNow = !of.banned && of.weight >= bannedAt
+	of.banned = of.banned || bannedNow
+	return bannedNow
 }
 
-// barred reports whether a peer is currently barred.
-func (o *offences) barred(id p2p.NodeID) bool {
+// banned reports whether a peer is currently banned.
+func (o *offences) banned(id p2p.NodeID) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	of := o.peers[id]
@@ -72,7 +72,7 @@ func (o *offences) barred(id p2p.NodeID) bool {
 		return false
 	}
 	of.decay(o.now())
-	return of.barred
+	return of.banned
 }
 
 func (of *offender) decay(now time.Time) {
@@ -80,8 +80,8 @@ func (of *offender) decay(now time.Time) {
 		of.weight *= math.Exp2(-passed.Seconds() / offenceHalfLife.Seconds())
 		of.at = now
 	}
-	if of.weight <= barredAt/2 {
-		of.barred = false
+	if of.weight <= bannedAt/2 {
+		of.banned = false
 	}
 }
 
@@ -101,7 +101,7 @@ func (o *offences) makeRoom(now time.Time) {
 }
 
 // offend records a protocol violation of a peer, and closes the peer's connections if it
-// is now barred.
+// is now banned.
 func (h *Host) offend(id p2p.NodeID, protocol string, weight float64, cause error) {
 	h.metrics.malformed.WithLabelValues(protocol).Inc()
 	if h.offences.note(id, weight) {

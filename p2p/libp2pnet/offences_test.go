@@ -13,23 +13,23 @@ type clock struct{ at time.Time }
 
 func (c *clock) now() time.Time { return c.at }
 
-func TestAPeerIsBarredForABurstOfOffencesAndWelcomeAgainLater(t *testing.T) {
+func TestAPeerIsBannedForABurstOfOffencesAndWelcomeAgainLater(t *testing.T) {
 	c := &clock{time.Unix(1e9, 0)}
 	o := newOffences(c.now)
-	for i := range barredAt {
-		if o.barred("peer") {
+	for i := range bannedAt {
+		if o.banned("peer") {
 			t.Fatalf("barred after %d offences", i)
 		}
-		if got, want := o.note("peer", weightMalformed), i == barredAt-1; got != want {
+		if got, want := o.note("peer", weightMalformed), i == bannedAt-1; got != want {
 			t.Errorf("offence %d: barred now: %v", i, got)
 		}
 	}
 	c.at = c.at.Add(offenceHalfLife - time.Second)
-	if !o.barred("peer") {
+	if !o.banned("peer") {
 		t.Error("welcome too early")
 	}
 	c.at = c.at.Add(2 * time.Second)
-	if o.barred("peer") {
+	if o.banned("peer") {
 		t.Error("still barred")
 	}
 }
@@ -41,30 +41,30 @@ func TestRareOffencesNeverBarAPeer(t *testing.T) {
 		o.note("peer", weightMalformed)
 		c.at = c.at.Add(offenceHalfLife)
 	}
-	if o.barred("peer") {
+	if o.banned("peer") {
 		t.Error("barred")
 	}
 }
 
-func TestAPeerThatDoesNotStopStaysBarredButNotForEver(t *testing.T) {
+func TestAPeerThatDoesNotStopStaysBannedButNotForEver(t *testing.T) {
 	c := &clock{time.Unix(1e9, 0)}
 	o := newOffences(c.now)
 	for range 1_000_000 {
 		o.note("peer", weightMalformed)
 	}
 	c.at = c.at.Add(3 * offenceHalfLife)
-	if !o.barred("peer") {
+	if !o.banned("peer") {
 		t.Error("forgiven like a single burst")
 	}
 	c.at = c.at.Add(offenceHalfLife)
-	if o.barred("peer") {
+	if o.banned("peer") {
 		t.Error("still barred")
 	}
 }
 
 func TestManyNamesCannotWashAwayAnOffenderNorFillMemory(t *testing.T) {
 	o := newOffences((&clock{time.Unix(1e9, 0)}).now)
-	for range barredAt {
+	for range bannedAt {
 		o.note("peer", weightMalformed)
 	}
 	for i := range 3 * maxOffenders {
@@ -73,7 +73,7 @@ func TestManyNamesCannotWashAwayAnOffenderNorFillMemory(t *testing.T) {
 	if len(o.peers) > maxOffenders {
 		t.Errorf("%d offenders remembered", len(o.peers))
 	}
-	if !o.barred("peer") {
+	if !o.banned("peer") {
 		t.Error("the offender was forgotten")
 	}
 }

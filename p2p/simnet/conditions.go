@@ -57,13 +57,13 @@ func (n *Network) setAll(c Conditions) {
 	}
 }
 
-// Calm ends every fault except crashes: cuts are healed, conditions are reset to the
+// ClearFaults ends every fault except crashes: cuts are healed, conditions are reset to the
 // initial ones, paused nodes resume, and false suspicions end.
-func (n *Network) Calm() {
+func (n *Network) ClearFaults() {
 	n.change(func() {
 		n.heal()
 		n.setAll(n.opts.Conditions())
-		for _, s := range n.sights {
+		for _, s := range n.beliefs {
 			s.suspected = false
 		}
 		for _, node := range n.order {

@@ -92,7 +92,7 @@ func TestALinksConditionsChangeForWhatIsSentFromThenOn(t *testing.T) {
 
 		network.SetAll(simnet.Conditions{Loss: 1})
 		publish(t, topics, "lost")
-		network.Calm()
+		network.ClearFaults()
 		publish(t, topics, "calm")
 		l.expect(t, time.Second, "node-0 spreads calm at 1.0011s")
 	})

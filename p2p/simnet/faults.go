@@ -139,12 +139,12 @@ func (n *Network) Resume(id p2p.NodeID) {
 // Suspect makes a believe at once, and falsely, that b is dead, or ends that belief. It
 // also ends when either of them joins again.
 func (n *Network) Suspect(a, b p2p.NodeID, suspected bool) {
-	n.change(func() { n.sight(a, b).suspected = suspected })
+	n.change(func() { n.belief(a, b).suspected = suspected })
 }
 
 // unsuspect ends all false suspicions by and of a node.
 func (n *Network) unsuspect(id p2p.NodeID) {
-	for d, s := range n.sights {
+	for d, s := range n.beliefs {
 		if d.from == id || d.to == id {
 			s.suspected = false
 		}

@@ -100,7 +100,7 @@ func TestAReplyWaitsForItsPausedSender(t *testing.T) {
 		synctest.Wait()
 		network.Pause(name(1))
 		time.Sleep(time.Minute)
-		network.Calm() // also resumes the node
+		network.ClearFaults() // also resumes the node
 		if err := <-asked; err != nil || time.Since(began) != time.Minute {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
@@ -220,7 +220,7 @@ func TestAFalseSuspicionIsHeldByOneNodeWhileLinksAreFine(t *testing.T) {
 		}
 		ends := map[string]func(){
 			"taken back":        func() { network.Suspect(name(0), name(1), false) },
-			"calm":              network.Calm,
+			"calm":              network.ClearFaults,
 			"the suspect joins": func() { network.Crash(name(1)); network.Join(name(1), p2p.Addrs{}) },
 		}
 		for what, end := range ends {

@@ -11,20 +11,20 @@ import (
 // members implements p2p.Members for a Node.
 type members Node
 
-// sight is one node's belief about another.
-type sight struct {
+// belief is one node's belief about another.
+type belief struct {
 	met       bool      // they were once connected in both directions
 	downSince time.Time // zero while they are
 	suspected bool      // falsely believed dead
 }
 
-// sight returns the belief of one node about another, and creates it at first use.
-func (n *Network) sight(from, of p2p.NodeID) *sight {
+// belief returns the belief of one node about another, and creates it at first use.
+func (n *Network) belief(from, of p2p.NodeID) *belief {
 	d := direction{from, of}
-	s := n.sights[d]
+	s := n.beliefs[d]
 	if s == nil {
-		s = &sight{}
-		n.sights[d] = s
+		s = &belief{}
+		n.beliefs[d] = s
 	}
 	return s
 }
@@ -51,7 +51,7 @@ func (n *Network) observe() {
 
 // look updates a's belief about b.
 func (n *Network) look(a, b *Node) {
-	s := n.sight(a.id, b.id)
+	s := n.belief(a.id, b.id)
 	up := !a.left && !b.left && !b.paused && !n.link(a.id, b.id).cut && !n.link(b.id, a.id).cut
 	switch {
 	case up:
@@ -78,7 +78,7 @@ func (m *members) Members() []p2p.Member {
 	defer m.net.mu.Unlock()
 	seen := []p2p.Member{{ID: m.id, Name: string(m.id), Addrs: m.addrs, Alive: true}}
 	for _, node := range m.net.order {
-		if node.id != m.id && m.net.sight(m.id, node.id).met {
+		if node.id != m.id && m.net.belief(m.id, node.id).met {
 			seen = append(seen, p2p.Member{ID: node.id, Name: string(node.id), Addrs: node.addrs, Alive: m.alive(node.id)})
 		}
 	}
@@ -96,7 +96,7 @@ func (m *members) alive(id p2p.NodeID) bool {
 	if id == m.id {
 		return true
 	}
-	s := m.net.sights[direction{m.id, id}]
+	s := m.net.beliefs[direction{m.id, id}]
 	if s == nil || !s.met || s.suspected {
 		return false
 	}

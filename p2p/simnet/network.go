@@ -68,7 +68,7 @@ type Network struct {
 	nodes   map[p2p.NodeID]*Node
 	order   []*Node // by id
 	links   map[direction]*link
-	sights  map[direction]*sight
+	beliefs map[direction]*belief
 	flights []*flight   // in transit, by arrival time
 	landed  time.Time   // arrival time of the last message
 	alarm   *time.Timer // fires when the next message is due
@@ -89,7 +89,7 @@ func New(o Options) *Network {
 		usual:   o.Conditions(),
 		nodes:   map[p2p.NodeID]*Node{},
 		links:   map[direction]*link{},
-		sights:  map[direction]*sight{},
+		beliefs: map[direction]*belief{},
 		traffic: map[Flow]Volume{},
 	}
 }

@@ -45,7 +45,7 @@ func storm(t *testing.T, seed uint64) (heard [][]string) {
 			case 140:
 				network.Reset(name(0), name(4))
 			case 180:
-				network.Calm()
+				network.ClearFaults()
 			}
 		}
 		for _, l := range logs {

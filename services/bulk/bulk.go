@@ -2,7 +2,7 @@
 // system, with one JSON object a line: see social.BulkUser and those beside it.
 //
 // Lines are taken in batches. What a batch makes is written partition by partition, many lines
-// in one write and several partitions at once. A row for each id of the source (schema.Elsewhere)
+// in one write and several partitions at once. A row for each id of the source (schema.Imported)
 // says what became of it here. So a file can be sent again, also on another node or after a
 // failure half-way: what is here stays as it is, and what was deleted here does not come back.
 // A follow or a like that was taken back since is made again.

@@ -56,7 +56,7 @@ func (t *taking) findUsers(ctx context.Context, batch []*line) error {
 func (t *taking) idsOf(ctx context.Context, refs []string) ([]string, error) {
 	ids, names, keys := make([]string, len(refs)), make([]string, len(refs)), make([]store.Key, len(refs))
 	for i, ref := range refs {
-		keys[i] = schema.Elsewhere(t.source, ofUser, ref)
+		keys[i] = schema.Imported(t.source, ofUser, ref)
 		if name, isName := strings.CutPrefix(ref, "@"); isName {
 			names[i] = social.FoldName(name)
 		}
@@ -77,7 +77,7 @@ func (t *taking) idsOf(ctx context.Context, refs []string) ([]string, error) {
 		_, isID := social.SlotOf(ref)
 		switch {
 		case rows[i].Exists():
-			if ids[i], _, err = schema.DecodeElsewhere(rows[i]); err != nil {
+			if ids[i], _, err = schema.DecodeImported(rows[i]); err != nil {
 				return nil, err
 			}
 		case isID:
@@ -134,7 +134,7 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 	var ids []string
 	var keys []store.Key
 	for ref := range refs {
-		ids, keys = append(ids, ref), append(keys, schema.Elsewhere(t.source, ofPost, ref))
+		ids, keys = append(ids, ref), append(keys, schema.Imported(t.source, ofPost, ref))
 	}
 	rows, err := read(ctx, keys)
 	if err != nil {
@@ -145,7 +145,7 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 	for i, ref := range ids {
 		id, made, err := ref, true, error(nil)
 		if rows[i].Exists() {
-			id, made, err = schema.DecodeElsewhere(rows[i])
+			id, made, err = schema.DecodeImported(rows[i])
 		} else if _, isID := social.SlotOf(ref); !isID {
 			continue
 		}

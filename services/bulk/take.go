@@ -137,7 +137,7 @@ func (t *taking) newPost(l *line, kept string, called map[string]string) ([]stor
 		}
 		made.ReplyTo, made.ReplyToAuthor = to.id, to.author
 	}
-	ms, err := posts.Elsewhere(made, called, t.Now())
+	ms, err := posts.Imported(made, called, t.Now())
 	if err == nil {
 		t.posts[p.ID] = place{id: l.id, author: author, line: l.number}
 	}
@@ -182,7 +182,7 @@ func (t *taking) keepIDs(ctx context.Context, acts []*act, kept map[string]strin
 	var timeless []*act
 	for _, a := range acts {
 		if p := a.line.post; p != nil && p.CreatedAt == nil && kept[p.ID] == "" {
-			m := t.elsewhere(a.line, false)
+			m := t.imported(a.line, false)
 			m.If = store.IfAbsent
 			timeless = append(timeless, &act{line: a.line, mutations: []store.Mutation{m}})
 		}
@@ -208,14 +208,14 @@ func (t *taking) remember(ctx context.Context, acts []*act) error {
 	var made []*act
 	for _, a := range acts {
 		if a.line.post != nil {
-			made = append(made, &act{line: a.line, mutations: []store.Mutation{t.elsewhere(a.line, true)}})
+			made = append(made, &act{line: a.line, mutations: []store.Mutation{t.imported(a.line, true)}})
 		}
 	}
 	return t.write(ctx, made, false)
 }
 
-func (t *taking) elsewhere(l *line, made bool) store.Mutation {
-	return store.Mutation{Key: schema.Elsewhere(t.source, ofPost, l.post.ID), Op: store.Put, Value: schema.EncodeElsewhere(l.id, made)}
+func (t *taking) imported(l *line, made bool) store.Mutation {
+	return store.Mutation{Key: schema.Imported(t.source, ofPost, l.post.ID), Op: store.Put, Value: schema.EncodeImported(l.id, made)}
 }
 
 // when returns the time of a thing, to the millisecond.

@@ -27,7 +27,7 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 	var keys []store.Key
 	for _, l := range batch {
 		if l.refused == nil && l.user != nil {
-			mine, keys = append(mine, l), append(keys, schema.Elsewhere(t.source, ofUser, l.user.ID))
+			mine, keys = append(mine, l), append(keys, schema.Imported(t.source, ofUser, l.user.ID))
 		}
 	}
 	rows, err := t.read(ctx, keys)
@@ -71,11 +71,11 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 // account lies in its slot, so that both are written at once.
 func (t *taking) newcomer(l *line) *newcomer {
 	u := l.user
-	ms, username, err := users.Elsewhere(social.User{
+	ms, username, err := users.Imported(social.User{
 		ID: l.id, Username: u.Username, DisplayName: u.DisplayName, Bio: u.Bio, Avatar: u.Avatar, Header: u.Header, Fields: u.Fields, CreatedAt: t.when(u.CreatedAt),
 	}, u.PasswordHash, t.Now())
 	l.refused = err
-	remember := store.Mutation{Key: schema.Elsewhere(t.source, ofUser, u.ID), Op: store.Put, Value: schema.EncodeElsewhere(l.id, true)}
+	remember := store.Mutation{Key: schema.Imported(t.source, ofUser, u.ID), Op: store.Put, Value: schema.EncodeImported(l.id, true)}
 	return &newcomer{
 		account: act{line: l, mutations: append(ms, remember)},
 		name:    act{line: l, mutations: []store.Mutation{{Key: schema.Name(username), Op: store.Put, If: store.IfAbsent, Value: []byte(l.id)}}},
@@ -146,7 +146,7 @@ func (t *taking) claim(ctx context.Context, n *newcomer) error {
 // meet takes a line about an account that came before. If it has no password, the line may give
 // it one.
 func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) {
-	if l.id, _, err = schema.DecodeElsewhere(known); err != nil || l.user.PasswordHash == "" {
+	if l.id, _, err = schema.DecodeImported(known); err != nil || l.user.PasswordHash == "" {
 		return err
 	}
 	if l.refused = users.CheckHash(l.user.PasswordHash); l.refused != nil {

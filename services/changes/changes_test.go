@@ -95,15 +95,15 @@ func follows(a, b string) store.Mutation {
 	return store.Mutation{Key: schema.Following(a, b), Op: store.Put}
 }
 
-// mirror is what somebody has who takes all changes.
-type mirror struct {
+// reverse is what somebody has who takes all changes.
+type reverse struct {
 	objects map[string]json.RawMessage // by type and id
 	lines   []string                   // since the last call of read
 	cursor  string
 }
 
 // read takes what there is until the reader has everything.
-func (w *world) read(m *mirror, f changes.Filter) {
+func (w *world) read(m *reverse, f changes.Filter) {
 	w.t.Helper()
 	r, err := w.service.Open(m.cursor, f, "")
 	if err != nil {
@@ -124,7 +124,7 @@ func (w *world) read(m *mirror, f changes.Filter) {
 	}
 }
 
-func (m *mirror) take(c social.Change) {
+func (m *reverse) take(c social.Change) {
 	if m.objects == nil {
 		m.objects = map[string]json.RawMessage{}
 	}
@@ -151,7 +151,7 @@ func (m *mirror) take(c social.Change) {
 	m.lines = append(m.lines, strings.TrimSpace(fmt.Sprint(c.Op, " ", c.Type, " ", c.ID)))
 }
 
-func (m *mirror) wants(t *testing.T, what string, lines ...string) {
+func (m *reverse) wants(t *testing.T, what string, lines ...string) {
 	t.Helper()
 	slices.Sort(m.lines)
 	slices.Sort(lines)
@@ -162,7 +162,7 @@ func (m *mirror) wants(t *testing.T, what string, lines ...string) {
 
 func TestAReaderIsToldOfWhatThereIsAndThenOfWhatChanges(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &mirror{cursor: changes.Beginning}
+		m := &reverse{cursor: changes.Beginning}
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		post := w.post(ada, "first", social.Public)
 		w.read(m, changes.Filter{})
@@ -205,7 +205,7 @@ func TestAReaderIsToldAtOnceOfWhatHappensWhileItWaits(t *testing.T) {
 // TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed: what was deleted meanwhile must go.
 func TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &mirror{cursor: changes.Beginning}
+		m := &reverse{cursor: changes.Beginning}
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		gone, stays := w.post(ada, "gone", social.Public), w.post(bob, "stays", social.Public)
 		w.read(m, changes.Filter{})
@@ -222,7 +222,7 @@ func TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed(t *testing.T) {
 
 func TestACursorOfAnotherClusterLeadsToEverythingAnew(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &mirror{cursor: changes.Beginning}
+		m := &reverse{cursor: changes.Beginning}
 		ada := w.signUp("ada")
 		w.read(m, changes.Filter{})
 		m.objects["user "+social.NewID(77, time.Now())] = json.RawMessage(`{}`)
@@ -237,7 +237,7 @@ func TestACursorOfAnotherClusterLeadsToEverythingAnew(t *testing.T) {
 // TestNothingIsToldBeforeThatToWhichItBelongs, in whatever order writes reach the node.
 func TestNothingIsToldBeforeThatToWhichItBelongs(t *testing.T) {
 	inWorld(t, func(w *world) {
-		m := &mirror{cursor: changes.Beginning}
+		m := &reverse{cursor: changes.Beginning}
 		w.read(m, changes.Filter{})
 		ada, bob := social.NewID(3, time.Now()), w.signUp("bob")
 		post := w.post(ada, "early", social.Public)
@@ -267,7 +267,7 @@ func TestAReaderGetsWhatItAskedForAlone(t *testing.T) {
 			{changes.Filter{Direct: true, Types: []string{"post"}}, []string{"put post " + open, "put post " + close, "put post " + secret}},
 			{changes.Filter{Public: true, Direct: true}, []string{"put user " + ada, "put post " + open}},
 		} {
-			m := &mirror{cursor: changes.Beginning}
+			m := &reverse{cursor: changes.Beginning}
 			w.read(m, c.filter)
 			m.wants(t, fmt.Sprintf("%+v", c.filter), c.want...)
 		}
@@ -281,7 +281,7 @@ func TestAReaderGetsWhatItAskedForAlone(t *testing.T) {
 
 func TestAReaderOfWhatIsPublicLearnsNeitherOfRequestsNorWhatHiddenPostIsAnswered(t *testing.T) {
 	inWorld(t, func(w *world) {
-		ada, bob, m := w.signUp("ada"), w.signUp("bob"), &mirror{cursor: changes.Beginning}
+		ada, bob, m := w.signUp("ada"), w.signUp("bob"), &reverse{cursor: changes.Beginning}
 		open, secret := w.post(ada, "open", social.Public), w.post(ada, "secret", social.Direct)
 		w.read(m, changes.Filter{Public: true})
 		w.write(store.Mutation{Key: schema.Agreed(ada, bob), Op: store.Put})
@@ -306,7 +306,7 @@ func TestALargePartIsToldPageByPage(t *testing.T) {
 		for range 300 {
 			w.post(ada, strings.Repeat("grape ", 800), social.Public)
 		}
-		m, pages := &mirror{cursor: changes.Beginning}, 0
+		m, pages := &reverse{cursor: changes.Beginning}, 0
 		for ; len(m.objects) < 301 && pages < 20; pages++ {
 			r, err := w.service.Open(m.cursor, changes.Filter{}, "")
 			if err != nil {
@@ -347,7 +347,7 @@ func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
 		bob := social.NewID(slot, time.Now())
 		w.write(userOf(bob, "bob"))
 		post := w.post(bob, "I am new", social.Public)
-		m := &mirror{cursor: first[len(first)-1].Cursor}
+		m := &reverse{cursor: first[len(first)-1].Cursor}
 		w.read(m, changes.Filter{})
 		if account, told := slices.Index(m.lines, "put user "+bob), slices.Index(m.lines, "put post "+post); account < 0 || told < account {
 			t.Errorf("the account is line %d, and its post line %d", account, told)
@@ -358,14 +358,14 @@ func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
 // TestTheReadersOfAGroupShareWhatHappens, and whoever comes later goes on where they were.
 func TestTheReadersOfAGroupShareWhatHappens(t *testing.T) {
 	inWorld(t, func(w *world) {
-		join := func() (*changes.Reader, *mirror) {
+		join := func() (*changes.Reader, *reverse) {
 			r, err := w.service.Open(changes.Beginning, changes.Filter{}, "shop")
 			if err != nil {
 				t.Fatal(err)
 			}
-			return r, &mirror{}
+			return r, &reverse{}
 		}
-		take := func(r *changes.Reader, m *mirror) {
+		take := func(r *changes.Reader, m *reverse) {
 			ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
 			defer cancel()
 			for m.lines = nil; ; {
@@ -389,7 +389,7 @@ func TestTheReadersOfAGroupShareWhatHappens(t *testing.T) {
 		if a, b := len(ones.lines), len(others.lines); a+b != 100 || a < 10 || b < 10 {
 			t.Errorf("one reader has %d accounts of 100, and the other %d", a, b)
 		}
-		for _, m := range []*mirror{ones, others} {
+		for _, m := range []*reverse{ones, others} {
 			if err := w.service.Acknowledge(w.t.Context(), "shop", m.cursor); err != nil {
 				t.Fatal(err)
 			}

@@ -100,7 +100,7 @@ func (s *Service) answer(ctx context.Context, r request) (answer, error) {
 	defer stop()
 	over := time.NewTimer(pollTime)
 	defer over.Stop()
-	t := newTelling(s, r, marks)
+	t := newScan(s, r, marks)
 	for {
 		a, err := t.next(ctx)
 		if err != nil || len(a.Changes) > 0 || len(a.Away) > 0 || a.Behind > 0 || !r.Patient {

@@ -383,9 +383,9 @@ func (ps position) brief(lives func(causal.Replica) bool) position {
 	return short
 }
 
-// recall completes a mark of a brief position by what an owner has. It returns false if the owner
+// complete completes a mark of a brief position by what an owner has. It returns false if the owner
 // has something else of these replicas than the reader.
-func (m *mark) recall(applied *causal.Vector) bool {
+func (m *mark) complete(applied *causal.Vector) bool {
 	if m.past == nil {
 		return true
 	}

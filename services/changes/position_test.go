@@ -79,11 +79,11 @@ func TestACursorStaysShortHoweverManyDisksThereWere(t *testing.T) {
 	}
 	applied := ps[7].told.Clone()
 	applied.Add(causal.Dot{Replica: 1, Seq: 20_000})
-	if !got[7].recall(applied) || !reflect.DeepEqual(got[7], ps[7]) {
+	if !got[7].complete(applied) || !reflect.DeepEqual(got[7], ps[7]) {
 		t.Error("an owner does not know what the reader has")
 	}
 	applied.Add(causal.Dot{Replica: 50, Seq: 20_000})
-	if got[7] = got[8]; got[7].recall(applied) {
+	if got[7] = got[8]; got[7].complete(applied) {
 		t.Error("an owner that has other writes of a former disk takes them for those of the reader")
 	}
 }

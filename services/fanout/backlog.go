@@ -85,7 +85,7 @@ func (b *backlog) add(c store.Change, now time.Time) *item {
 
 // meets reports whether a row's consequences depend on other rows that not every owner
 // may have received yet: competing claims to a name, a block and the relations it
-// forbids, the mark of a broad author and the followers, the deletion of an account and
+// forbids, the mark of a high-follower author and the followers, the deletion of an account and
 // its late writes.
 func meets(k store.Key) bool { return schema.KindOf(k.Family).ForEveryOwner() }
 

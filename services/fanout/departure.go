@@ -53,7 +53,7 @@ func (d *derivation) depart(ctx context.Context, user string) error {
 	if err := d.endAllUnder(ctx, account); err != nil {
 		return err
 	}
-	if err := d.add(ctx, present(schema.Broad(user), false)); err != nil {
+	if err := d.add(ctx, present(schema.HighFollower(user), false)); err != nil {
 		return err
 	}
 	return d.flush(ctx)
@@ -135,8 +135,8 @@ func (d *derivation) end(ctx context.Context, e store.Entry) error {
 		}
 		return d.add(ctx, append(schema.RepostRemoval(other, owner, reposted), present(e.Key, false))...)
 	}
-	if source, mirror, paired := schema.Pair(e.Key); paired {
-		return d.add(ctx, present(source, false), present(mirror, false))
+	if source, reverse, paired := schema.Pair(e.Key); paired {
+		return d.add(ctx, present(source, false), present(reverse, false))
 	}
 	return d.add(ctx, present(e.Key, false))
 }

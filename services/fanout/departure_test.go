@@ -287,7 +287,7 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 func goesLate(k store.Key, bob social.Identity) bool {
 	kind := schema.KindOf(k.Family)
 	_, under := schema.Thing(k)
-	belongs := under || schema.Account(k) != "" || kind.IsMirror() || kind.NamesActor()
+	belongs := under || schema.Account(k) != "" || kind.IsReverse() || kind.NamesActor()
 	return belongs && kind.HasConsequences() && (k.Family != schema.FamilyAuthorPost || schema.Account(k) != bob.User)
 }
 

@@ -68,7 +68,7 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 }
 
 // follow derives the consequences of a row: by the rule of its family or, where there is
-// none, by writing its mirror.
+// none, by writing its reverse index row.
 func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) error {
 	owner, other, _ := schema.Split(k)
 	switch k.Family {
@@ -81,8 +81,8 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 		return d.reposted(ctx, k, row)
 	case schema.FamilyEdit:
 		return d.edit(ctx, owner, other, row)
-	case schema.FamilyBroad:
-		return d.broadened(ctx, owner, row.Exists())
+	case schema.FamilyHighFollower:
+		return d.markedHighFollower(ctx, owner, row.Exists())
 	case schema.FamilyMerged:
 		return d.merged(ctx, owner, other, row.Exists())
 	case schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile, schema.FamilyBucket, schema.FamilyUpload, schema.FamilyQueue:
@@ -196,7 +196,7 @@ func (d *derivation) flush(ctx context.Context) error {
 }
 
 // lacking returns the mutations that would change whether a row exists or its value, and
-// those whose row is older than d.since. A mirror with another value belongs to an
+// those whose row is older than d.since. A reverse index row with another value belongs to an
 // earlier act, whose end may still remove it; putting it again replaces it.
 func (d *derivation) lacking(ms []store.Mutation) ([]store.Mutation, error) {
 	keys := make([]store.Key, len(ms))

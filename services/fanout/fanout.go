@@ -1,4 +1,4 @@
-// Package fanout derives the consequences of writes: the mirror of a follow, the entries
+// Package fanout derives the consequences of writes: the reverse index row of a follow, the entries
 // of a post in home timelines, the removal of a deleted account's data. It reads this
 // node's change log from a durable cursor and derives consequences from the current rows,
 // so repeating the work is harmless. DESIGN.md describes which node does the work and how
@@ -176,14 +176,14 @@ func (w *Worker) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mirrors, err := newReview(ctx, w)
+	reverses, err := newReview(ctx, w)
 	if err != nil {
 		return err
 	}
 	w.mu.Lock()
 	w.backlog.begin(after)
 	w.mu.Unlock()
-	w.lanes.Go(func() { mirrors.run(ctx) })
+	w.lanes.Go(func() { reverses.run(ctx) })
 	appended, stop := w.cfg.Log.Appended()
 	defer stop()
 	w.loop(ctx, appended, w.save(ctx, noCursor))

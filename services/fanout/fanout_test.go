@@ -19,7 +19,7 @@ func wantIDs(t *testing.T, what string, got, want []string) {
 	}
 }
 
-func TestAFollowIsMirrored(t *testing.T) {
+func TestAFollowIsReverseRowed(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")

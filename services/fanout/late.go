@@ -13,7 +13,7 @@ import (
 // A node that has not received a deletion, for instance during a network split, may accept
 // further writes that belong to what was deleted. These arrive after the clean-up. Rows of
 // an account lie beside its departed row, and rows under a post, list, webhook or file beside the
-// row of that, so whichever arrives second finds the other. Mirrors in other slots are
+// row of that, so whichever arrives second finds the other. Reverse index rows in other slots are
 // checked when they arrive.
 
 // late removes a row that arrived after the deletion of its account, of the account whose
@@ -120,7 +120,7 @@ func (d *derivation) held(k store.Key) (crdt.Row, error) {
 // channel, and "" for other rows.
 func actorOf(k store.Key, row crdt.Row) (string, error) {
 	switch kind := schema.KindOf(k.Family); {
-	case kind.IsMirror():
+	case kind.IsReverse():
 		source, _, _ := schema.Pair(k)
 		return schema.Account(source), nil
 	case kind.NamesActor():

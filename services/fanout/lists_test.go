@@ -26,7 +26,7 @@ func (w *world) lists() *lists.Service {
 	return lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph})
 }
 
-// left checks the number of remaining lists, and of memberships and their mirrors.
+// left checks the number of remaining lists, and of memberships and their reverse index rows.
 func (w *world) left(lists, members int) {
 	w.t.Helper()
 	synctest.Wait()

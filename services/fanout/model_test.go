@@ -115,7 +115,7 @@ func (n *society) remove(id string) {
 
 // TestAllThatIsShownIsWhatANaiveModelShows performs random acts and compares every list
 // and count with a model of the same acts. In every other run an author with two
-// followers is broad.
+// followers is high-follower.
 func TestAllThatIsShownIsWhatANaiveModelShows(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(6) {

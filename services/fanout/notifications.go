@@ -12,13 +12,13 @@ import (
 	"grapevine/store"
 )
 
-// Notifications are derived from the mirrors in the recipient's slot. The id of a
-// notification follows from what happened and when, and the mirror holds the time of the
+// Notifications are derived from the reverse index rows in the recipient's slot. The id of a
+// notification follows from what happened and when, and the reverse index row holds the time of the
 // act. So deriving it again, here or on another node, creates no second one.
 
-// mirror returns the mutation that makes a mirror match its source, with the source's time
+// reverse returns the mutation that makes a reverse index row match its source, with the source's time
 // as its value.
-func mirror(k store.Key, source crdt.Row) store.Mutation {
+func reverse(k store.Key, source crdt.Row) store.Mutation {
 	m := present(k, source.Exists())
 	if first, ok := source.First(); ok {
 		cause := schema.Cause{At: first.Time}
@@ -39,8 +39,8 @@ func (d *derivation) get(k store.Key) (crdt.Row, error) {
 	return row, err
 }
 
-// tell creates the notification that follows from a mirror in the user's slot, or removes
-// it if the mirror is gone.
+// tell creates the notification that follows from a reverse index row in the user's slot, or removes
+// it if the reverse index row is gone.
 func (d *derivation) tell(ctx context.Context, k store.Key) error {
 	if !notifies(k) {
 		return nil
@@ -99,7 +99,7 @@ func (d *derivation) trimInboxes(ctx context.Context) error {
 	return d.flush(ctx)
 }
 
-// recipient returns the user to notify about a mirror, "" if the post beside which it
+// recipient returns the user to notify about a reverse index row, "" if the post beside which it
 // lies is gone.
 func (d *derivation) recipient(k store.Key) (string, error) {
 	if user := schema.Account(k); user != "" {
@@ -119,7 +119,7 @@ func (d *derivation) authorOf(post string) (string, error) {
 	return p.Author, err
 }
 
-// told returns the notification for a mirror. It has no Actor if there is none to send: a
+// told returns the notification for a reverse index row. It has no Actor if there is none to send: a
 // reply that mentions the user is notified as a reply only.
 func (d *derivation) told(user string, k store.Key, cause schema.Cause) (schema.Told, error) {
 	owner, other, _ := schema.Split(k)

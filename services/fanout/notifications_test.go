@@ -233,7 +233,7 @@ func TestDerivingAgainTellsNothingTwice(t *testing.T) {
 		synctest.Wait()
 		wantIDs(t, "notifications", w.rowsOf(schema.FamilyNotification, ann), rows)
 		again.stop()
-		// A mirror that is put again, for instance because two nodes lead, changes
+		// A reverse index row that is put again, for instance because two nodes lead, changes
 		// nothing.
 		liked, err := w.rows.Get(w.t.Context(), schema.Like(id, bob.User))
 		w.must(err)

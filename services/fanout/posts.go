@@ -153,7 +153,7 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
-	return d.add(ctx, mirror(schema.Repost(post, user), row))
+	return d.add(ctx, reverse(schema.Repost(post, user), row))
 }
 
 // revisions holds everything that the edits of a post ever linked to: hashtags, and

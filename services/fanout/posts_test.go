@@ -44,7 +44,7 @@ func (w *world) tagged(tag string) []string {
 	return w.rowsOf(schema.FamilyTagged, social.Identity{User: tag})
 }
 
-func TestALikeIsMirroredBesideThePost(t *testing.T) {
+func TestALikeIsReverseRowedBesideThePost(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -243,7 +243,7 @@ func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
 }
 
 // TestWhatComesToADeletedPostGoes: a like is acknowledged before the deletion of the
-// post, but its mirror is written after the post's clean-up.
+// post, but its reverse index row is written after the post's clean-up.
 func TestWhatComesToADeletedPostGoes(t *testing.T) {
 	inBubble(t, func(w *world) {
 		l := newLog(w)
@@ -253,7 +253,7 @@ func TestWhatComesToADeletedPostGoes(t *testing.T) {
 		synctest.Wait()
 		w.rows.Fail(func(keys []store.Key, write bool) error {
 			if write && keys[0].Family >= schema.FamilyLike && keys[0].Family <= schema.FamilyReply && keys[0].Family != schema.FamilyReposted {
-				return store.ErrUnavailable // no mirror is written
+				return store.ErrUnavailable // no reverse index row is written
 			}
 			return nil
 		})
@@ -319,7 +319,7 @@ func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
 }
 
 // TestInterruptedAnywhereConsequencesComeToBe performs acts while some calls of the store
-// fail at regular intervals, and finally compares the mirrors with the source.
+// fail at regular intervals, and finally compares the reverse index rows with the source.
 func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
@@ -357,8 +357,8 @@ func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		w.rows.Fail(nil)
 		time.Sleep(10 * time.Minute)
-		w.mirrorsAre(schema.FamilyLike, schema.FamilyLiked)
-		w.mirrorsAre(schema.FamilyRepost, schema.FamilyReposted)
+		w.reversesAre(schema.FamilyLike, schema.FamilyLiked)
+		w.reversesAre(schema.FamilyRepost, schema.FamilyReposted)
 		for _, k := range w.rows.Keys(schema.FamilyReposted) {
 			if _, err := w.rows.Get(t.Context(), schema.Post(schema.Other(k))); err != nil {
 				t.Errorf("a repost is left of %s: %v", schema.Other(k), err)
@@ -367,9 +367,9 @@ func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 	})
 }
 
-// mirrorsAre checks that the rows of the mirror family match those of the source family,
+// reversesAre checks that the rows of the reverse index row family match those of the source family,
 // with the two parts of the keys exchanged.
-func (w *world) mirrorsAre(mirror, source store.Family) {
+func (w *world) reversesAre(reverse, source store.Family) {
 	w.t.Helper()
 	halves := func(f store.Family, turn bool) (all []string) {
 		for _, k := range w.rows.Keys(f) {
@@ -382,5 +382,5 @@ func (w *world) mirrorsAre(mirror, source store.Family) {
 		slices.Sort(all)
 		return all
 	}
-	wantIDs(w.t, "mirrors", halves(mirror, true), halves(source, false))
+	wantIDs(w.t, "mirrors", halves(reverse, true), halves(source, false))
 }

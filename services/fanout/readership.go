@@ -11,9 +11,9 @@ import (
 
 // readership says to whose homes the posts of an author go.
 type readership struct {
-	broad     hlc.Timestamp // when the author became so; 0 if never
-	followers []string      // unless there are many
-	many      bool          // they must be scanned: the author is broad, or they fill a page
+	highFollower hlc.Timestamp // when the author became so; 0 if never
+	followers    []string      // unless there are many
+	many         bool          // they must be scanned: the author is high-follower, or they fill a page
 }
 
 // readershipBytes bounds the cache of readerships.
@@ -52,12 +52,12 @@ func (rs *readerships) of(ctx context.Context, author string) (readership, error
 }
 
 func (rs *readerships) read(ctx context.Context, author string) (readership, error) {
-	marks, err := rs.rows.GetMany(ctx, []store.Key{schema.Broad(author)})
+	marks, err := rs.rows.GetMany(ctx, []store.Key{schema.HighFollower(author)})
 	if err != nil {
 		return readership{}, err
 	}
 	if first, ok := marks[0].First(); ok {
-		return readership{broad: first.Time, many: true}, nil
+		return readership{highFollower: first.Time, many: true}, nil
 	}
 	page, err := rs.rows.Scan(ctx, schema.Of(schema.FamilyFollower, author, "", false, pageRows))
 	if len(page) == pageRows {
@@ -69,7 +69,7 @@ func (rs *readerships) read(ctx context.Context, author string) (readership, err
 // Invalidate is a store.Invalidator.
 func (w *Worker) Invalidate(keys []store.Key) {
 	for _, k := range keys {
-		if k.Family == schema.FamilyFollower || k.Family == schema.FamilyBroad {
+		if k.Family == schema.FamilyFollower || k.Family == schema.FamilyHighFollower {
 			w.readerships.cache.Drop(schema.First(k))
 		}
 	}

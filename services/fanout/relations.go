@@ -15,7 +15,7 @@ import (
 // No follow or friendship may exist while one account blocks the other. Services check
 // that before they write, but a block and a follow made at the same time can miss each
 // other. They meet in the blocker's slot, which holds the block and all relations of the
-// two accounts, including the mirrors of the other's. Whichever is processed later finds
+// two accounts, including the reverse index rows of the other's. Whichever is processed later finds
 // the other.
 
 // relation derives the consequences of a row about two accounts.
@@ -26,13 +26,13 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 		if err := d.unmerge(ctx, user, other, row.Exists()); err != nil {
 			return err
 		}
-		return d.mirrorUnlessBlocked(ctx, user, other, row, k, schema.Follower(other, user))
+		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Follower(other, user))
 	case schema.FamilyFollower:
 		return d.admit(ctx, user, other, row)
 	case schema.FamilyAgreed:
-		return d.mirrorUnlessBlocked(ctx, user, other, row, k, schema.Asked(other, user))
+		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Asked(other, user))
 	case schema.FamilyApplied:
-		return d.mirrorUnlessBlocked(ctx, user, other, row, k, schema.Applicant(other, user))
+		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Applicant(other, user))
 	case schema.FamilyReach:
 		if other != schema.ReachLock {
 			return nil
@@ -53,9 +53,9 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 	return nil
 }
 
-// mirrorUnlessBlocked makes the mirror of a row match it. If the user blocks the other,
+// reverseUnlessBlocked makes the reverse index row of a row match it. If the user blocks the other,
 // it removes both.
-func (d *derivation) mirrorUnlessBlocked(ctx context.Context, user, other string, row crdt.Row, source, beside store.Key) error {
+func (d *derivation) reverseUnlessBlocked(ctx context.Context, user, other string, row crdt.Row, source, beside store.Key) error {
 	if row.Exists() {
 		blocks, err := d.blocks(user, other)
 		if err != nil {
@@ -65,16 +65,16 @@ func (d *derivation) mirrorUnlessBlocked(ctx context.Context, user, other string
 			return d.add(ctx, present(source, false), present(beside, false))
 		}
 	}
-	return d.add(ctx, mirror(beside, row))
+	return d.add(ctx, reverse(beside, row))
 }
 
-// refuse removes an act of the other and its mirror in the user's slot if the user blocks
+// refuse removes an act of the other and its reverse index row in the user's slot if the user blocks
 // the other.
-func (d *derivation) refuse(ctx context.Context, user, other string, mirror, source store.Key) (refused bool, err error) {
+func (d *derivation) refuse(ctx context.Context, user, other string, reverse, source store.Key) (refused bool, err error) {
 	if refused, err = d.blocks(user, other); err != nil || !refused {
 		return false, err
 	}
-	if err := d.add(ctx, present(mirror, false), present(source, false)); err != nil {
+	if err := d.add(ctx, present(reverse, false), present(source, false)); err != nil {
 		return true, err
 	}
 	return true, d.flush(ctx)
@@ -132,7 +132,7 @@ func (d *derivation) blocks(user, other string) (bool, error) {
 	return err == nil, err
 }
 
-// block writes the mirror of a block, and removes all relations between the two accounts
+// block writes the reverse index row of a block, and removes all relations between the two accounts
 // that the blocker's slot knows.
 func (d *derivation) block(ctx context.Context, user, other string, stands bool) error {
 	if err := d.add(ctx, present(schema.BlockedBy(other, user), stands)); err != nil || !stands {

@@ -31,7 +31,7 @@ func newNetwork() *network {
 	return &network{map[edge]bool{}, map[edge]bool{}, map[edge]bool{}, map[edge]bool{}, map[string][]string{}}
 }
 
-func (n *network) barred(e edge) bool { return n.blocks[e] || n.blocks[e.back()] }
+func (n *network) blocked(e edge) bool { return n.blocks[e] || n.blocks[e.back()] }
 
 // from returns the targets of edges that start at an account and satisfy holds,
 // ascending.
@@ -80,7 +80,7 @@ func (n *network) home(who string) []string {
 func (n *network) act(what string, e edge) bool {
 	switch what {
 	case "follow", "befriend":
-		if n.barred(e) {
+		if n.blocked(e) {
 			return false
 		}
 		if what == "follow" {

@@ -12,8 +12,8 @@ import (
 )
 
 // A removal ends only the births that its coordinator knows. So if two nodes both
-// believed that they lead and put a mirror twice, it may outlive its source. Consequences
-// of an earlier act may also remove the mirror of a later one. Therefore every owner of
+// believed that they lead and put a reverse index row twice, it may outlive its source. Consequences
+// of an earlier act may also remove the reverse index row of a later one. Therefore every owner of
 // either row compares both again, a while after it received a change of one. DESIGN.md
 // explains why the last comparison leaves them equal.
 
@@ -26,11 +26,11 @@ const (
 	reviewChunk = 256              // pairs read at once
 )
 
-// pair holds the keys of an act and its mirror: see schema.Pair.
-type pair struct{ source, mirror store.Key }
+// pair holds the keys of an act and its reverse index row: see schema.Pair.
+type pair struct{ source, reverse store.Key }
 
 func pairOf(k store.Key) (p pair, ok bool) {
-	p.source, p.mirror, ok = schema.Pair(k)
+	p.source, p.reverse, ok = schema.Pair(k)
 	return p, ok
 }
 
@@ -44,12 +44,12 @@ func reviewedWith(k store.Key) pair {
 	return p
 }
 
-// becomes returns the mutation that makes the mirror match the source.
+// becomes returns the mutation that makes the reverse index row match the source.
 func (p pair) becomes(source crdt.Row) store.Mutation {
-	if notifies(p.mirror) {
-		return mirror(p.mirror, source)
+	if notifies(p.reverse) {
+		return reverse(p.reverse, source)
 	}
-	return present(p.mirror, source.Exists())
+	return present(p.reverse, source.Exists())
 }
 
 // look is a row that changed here: one of a pair to compare or, without a pair, an edit or a row
@@ -219,7 +219,7 @@ func (r *review) mend(ctx context.Context, looks []look, find check) {
 	}
 }
 
-// unlike is the check for mirrors that do not match their sources, as read from a majority.
+// unlike is the check for reverse index rows that do not match their sources, as read from a majority.
 func (r *review) unlike(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
 	unlike, _, unread = r.compare(ctx, looks)
 	unlike, ms, unsure := r.compare(schema.Majority(ctx), unlike)
@@ -259,7 +259,7 @@ func (r *review) compare(ctx context.Context, looks []look) (unlike []look, ms [
 	}
 	keys := make([]store.Key, 0, 2*len(looks))
 	for _, l := range looks {
-		keys = append(keys, l.source, l.mirror)
+		keys = append(keys, l.source, l.reverse)
 	}
 	rows, err := r.worker.cfg.Rows.GetMany(ctx, keys)
 	if err != nil {
@@ -277,7 +277,7 @@ func (r *review) compare(ctx context.Context, looks []look) (unlike []look, ms [
 func (r *review) compareApart(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
 	apart := map[[2]store.Partition][]look{}
 	for _, l := range looks {
-		at := [2]store.Partition{r.worker.cfg.PartitionOf(l.source.Slot), r.worker.cfg.PartitionOf(l.mirror.Slot)}
+		at := [2]store.Partition{r.worker.cfg.PartitionOf(l.source.Slot), r.worker.cfg.PartitionOf(l.reverse.Slot)}
 		apart[at] = append(apart[at], l)
 	}
 	if len(apart) == 1 {
@@ -292,26 +292,26 @@ func (r *review) compareApart(ctx context.Context, looks []look) (unlike []look,
 
 // ancient reports whether the change was already old when it arrived, like
 // Worker.ancient. The owners at that time have reviewed it.
-func (l look) ancient(source, mirror crdt.Row) bool {
+func (l look) ancient(source, reverse crdt.Row) bool {
 	row := source
-	if l.changed == l.mirror {
-		row = mirror
+	if l.changed == l.reverse {
+		row = reverse
 	}
 	return row.Exists() && l.came.Sub(row.Time().Time()) >= ancientAfter
 }
 
-// difference returns the mutation that makes the mirror match the source, and whether it
+// difference returns the mutation that makes the reverse index row match the source, and whether it
 // is needed. A removal ends only the births that were read, since later ones come from
 // later acts.
-func (p pair) difference(source, mirror crdt.Row) (store.Mutation, bool) {
+func (p pair) difference(source, reverse crdt.Row) (store.Mutation, bool) {
 	if p.source.Family == schema.FamilyPost && source.Exists() {
 		return store.Mutation{}, false // only its derivation knows where a post belongs
 	}
 	m := p.becomes(source)
 	if m.Op == store.Remove {
-		m.Ends = dots(mirror.Births)
+		m.Ends = dots(reverse.Births)
 	}
-	return m, changes(m, mirror)
+	return m, changes(m, reverse)
 }
 
 // cursor returns the last change up to which all pairs were compared.

@@ -17,8 +17,8 @@ import (
 	"grapevine/store"
 )
 
-// act holds the keys of an account's act and of its mirror.
-type act struct{ source, mirror store.Key }
+// act holds the keys of an account's act and of its reverse index row.
+type act struct{ source, reverse store.Key }
 
 // acts performs one act of each kind, and returns them once they are mirrored.
 func (w *world) acts() map[string]act {
@@ -48,7 +48,7 @@ func (w *world) acts() map[string]act {
 	w.rest()
 	for kind, a := range made {
 		w.wantRow(kind, a.source, true)
-		w.wantRow(kind, a.mirror, true)
+		w.wantRow(kind, a.reverse, true)
 	}
 	return made
 }
@@ -68,33 +68,33 @@ func (w *world) wantRow(what string, k store.Key, exists bool) {
 	}
 }
 
-func TestAMirrorThatOutlivedItsSourceGoes(t *testing.T) {
+func TestAReverseRowThatOutlivedItsSourceGoes(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
 		for kind, a := range w.acts() {
 			w.write(store.Mutation{Key: a.source, Op: store.Remove})
 			w.rest()
-			w.rows.Concurrently(a.mirror, nil) // a birth unknown to the removal
+			w.rows.Concurrently(a.reverse, nil) // a birth unknown to the removal
 			w.rest()
 			w.wantRow(kind, a.source, false)
-			w.wantRow(kind, a.mirror, false)
+			w.wantRow(kind, a.reverse, false)
 		}
 	})
 }
 
-func TestAMirrorThatWentWithAnEarlierActComesBack(t *testing.T) {
+func TestAReverseRowThatWentWithAnEarlierActComesBack(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
 		for kind, a := range w.acts() {
-			w.write(store.Mutation{Key: a.mirror, Op: store.Remove})
+			w.write(store.Mutation{Key: a.reverse, Op: store.Remove})
 			w.rest()
 			w.wantRow(kind, a.source, true)
-			w.wantRow(kind, a.mirror, true)
+			w.wantRow(kind, a.reverse, true)
 		}
 	})
 }
 
-func TestWhatFollowsFromAMirrorComesRightWithIt(t *testing.T) {
+func TestWhatFollowsFromAReverseRowComesRightWithIt(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -102,14 +102,14 @@ func TestWhatFollowsFromAMirrorComesRightWithIt(t *testing.T) {
 		w.follow(ann, bob)
 		w.rest()
 		told := w.rowsOf(schema.FamilyNotification, bob)
-		mirror := schema.Follower(bob.User, ann.User)
-		w.write(store.Mutation{Key: mirror, Op: store.Remove})
+		reverse := schema.Follower(bob.User, ann.User)
+		w.write(store.Mutation{Key: reverse, Op: store.Remove})
 		w.rest()
 		wantIDs(t, "home", w.home(ann), []string{post})
 		wantIDs(t, "told, once and of the same", w.rowsOf(schema.FamilyNotification, bob), told)
 		w.unfollow(ann, bob)
 		w.rest()
-		w.rows.Concurrently(mirror, nil)
+		w.rows.Concurrently(reverse, nil)
 		w.rest()
 		wantIDs(t, "home after the unfollow", w.home(ann), nil)
 		wantIDs(t, "told after the unfollow", w.rowsOf(schema.FamilyNotification, bob), nil)
@@ -216,21 +216,21 @@ func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
 }
 
 // TestEveryOwnerLooks runs a node that leads nothing, while the leader announces
-// everything as done. Only this node can find a mirror that differs where the leader did
+// everything as done. Only this node can find a reverse index row that differs where the leader did
 // not see it.
 func TestEveryOwnerLooks(t *testing.T) {
 	inBubble(t, func(w *world) {
 		other := w.start(newLog(w), false, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		mirror := schema.Follower(bob.User, ann.User)
-		w.rows.Concurrently(mirror, nil)
+		reverse := schema.Follower(bob.User, ann.User)
+		w.rows.Concurrently(reverse, nil)
 		synctest.Wait()
 		changes, err := w.rows.Changes(t.Context(), 0, 1000)
 		w.must(err)
 		last := changes[len(changes)-1]
 		other.Done([]store.Seen{{Partition: last.Partition, Dot: last.Dot}})
 		w.rest()
-		w.wantRow("the mirror", mirror, false)
+		w.wantRow("the mirror", reverse, false)
 	})
 }
 
@@ -251,23 +251,23 @@ func (m *majorities) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, e
 	return m.Store.GetMany(ctx, ks)
 }
 
-func TestAMirrorStaysUntilAMajorityHasNotItsSource(t *testing.T) {
+func TestAReverseRowStaysUntilAMajorityHasNotItsSource(t *testing.T) {
 	inBubble(t, func(w *world) {
 		rows := &majorities{Store: w.rows}
 		rows.away.Store(true)
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })
 		ann, bob := w.signUp("ann"), w.signUp("bob")
-		mirror := schema.Follower(bob.User, ann.User)
-		w.rows.Concurrently(mirror, nil) // its source may arrive later
+		reverse := schema.Follower(bob.User, ann.User)
+		w.rows.Concurrently(reverse, nil) // its source may arrive later
 		w.rest()
-		w.wantRow("without a majority", mirror, true)
+		w.wantRow("without a majority", reverse, true)
 		rows.away.Store(false)
 		w.rest()
-		w.wantRow("with one", mirror, false)
+		w.wantRow("with one", reverse, false)
 	})
 }
 
-func TestMirrorsThatAreRightCostOneReadOfManyAndNoWrite(t *testing.T) {
+func TestReverseRowsThatAreRightCostOneReadOfManyAndNoWrite(t *testing.T) {
 	inBubble(t, func(w *world) {
 		rows := &majorities{Store: w.rows}
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Rows = rows })

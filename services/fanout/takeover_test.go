@@ -31,7 +31,7 @@ func TestTheLeaderAnnouncesWhatItDidAndOthersLeaveIt(t *testing.T) {
 		relay(leader, other, time.Minute)
 		wantIDs(t, "followers", w.rowsOf(schema.FamilyFollower, bob), []string{ann.User})
 		changes, _ := w.rows.Changes(t.Context(), 0, 1000)
-		if len(changes) != 7 { // two claims, two accounts, the follow, its mirror and bob's notification
+		if len(changes) != 7 { // two claims, two accounts, the follow, its reverse index row and bob's notification
 			t.Errorf("%d changes: the work was done twice", len(changes))
 		}
 		if got := other.log.saved(); got != 7 {
@@ -471,7 +471,7 @@ func TestHistoryThatComesWithACopyOfAPartitionIsNotDoneAgain(t *testing.T) {
 
 // TestHomesConvergeToTheModel runs two workers, either of which may lead, stop or fail at
 // any time, performs random acts, and compares the homes with those computed naively from
-// the source. Authors become broad with two followers, with three, or never.
+// the source. Authors become high-follower with two followers, with three, or never.
 func TestHomesConvergeToTheModel(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(string(rune('a'+seed)), func(t *testing.T) {

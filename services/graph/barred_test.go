@@ -33,12 +33,12 @@ func TestBlocksBarInBothDirectionsAndMutesInOne(t *testing.T) {
 			f.Service = f.elsewhere(t)
 		}
 		a, b, c, d := f.ids[0], f.ids[1], f.ids[2], f.ids[3]
-		f.wantAmong(t, "nothing", f.Barred, a)
+		f.wantAmong(t, "nothing", f.Blocked, a)
 		f.put(t, schema.Block(a, b), schema.BlockedBy(a, c), schema.Mute(a, d), schema.MutedBy(a, f.ids[4]))
-		f.wantAmong(t, "blocks", f.Barred, a, b, c)
+		f.wantAmong(t, "blocks", f.Blocked, a, b, c)
 		f.wantAmong(t, "mutes", f.Muted, a, d)
-		f.wantAmong(t, "another's", f.Barred, d)
-		f.wantAmong(t, "nobody's", f.Barred, "")
+		f.wantAmong(t, "another's", f.Blocked, d)
+		f.wantAmong(t, "nobody's", f.Blocked, "")
 	}
 }
 
@@ -91,12 +91,12 @@ func TestABlockBarsBothBeforeItIsAnswered(t *testing.T) {
 	t.Parallel()
 	f := newFixture(2)
 	a, b := f.ids[0], f.ids[1]
-	f.wantAmong(t, "before", f.Barred, b)
+	f.wantAmong(t, "before", f.Blocked, b)
 	if err := f.Block(t.Context(), as(a), a, b); err != nil {
 		t.Fatal(err)
 	}
-	f.wantAmong(t, "the one who blocks", f.Barred, a, b)
-	f.wantAmong(t, "the one who is blocked", f.Barred, b, a)
+	f.wantAmong(t, "the one who blocks", f.Blocked, a, b)
+	f.wantAmong(t, "the one who is blocked", f.Blocked, b, a)
 }
 
 func TestABlockStandsWhereTheOtherSideCannotBeTold(t *testing.T) {
@@ -112,7 +112,7 @@ func TestABlockStandsWhereTheOtherSideCannotBeTold(t *testing.T) {
 	if err := f.Block(t.Context(), as(a), a, b); err != nil {
 		t.Fatal(err)
 	}
-	f.wantAmong(t, "the one who blocks", f.Barred, a, b)
+	f.wantAmong(t, "the one who blocks", f.Blocked, a, b)
 }
 
 // elsewhere returns the service of a node that does not own the users' slots.
@@ -129,10 +129,10 @@ func TestWhomAReaderBarsIsReadOnceUntilItChanges(t *testing.T) {
 	t.Parallel()
 	f := newFixture(4)
 	a, b := f.ids[0], f.ids[1]
-	f.wantAmong(t, "nothing", f.Barred, a)
+	f.wantAmong(t, "nothing", f.Blocked, a)
 	before, _ := f.rows.Counts()
 	for range 10 {
-		f.wantAmong(t, "nothing", f.Barred, a)
+		f.wantAmong(t, "nothing", f.Blocked, a)
 		f.wantAmong(t, "nothing", f.Muted, a)
 	}
 	if after, _ := f.rows.Counts(); after != before {
@@ -145,7 +145,7 @@ func TestWhomAReaderBarsIsReadOnceUntilItChanges(t *testing.T) {
 		if err := act.do(t.Context(), as(a), a, b); err != nil {
 			t.Fatal(err)
 		}
-		f.wantAmong(t, "after a change", f.Barred, a, act.want...)
+		f.wantAmong(t, "after a change", f.Blocked, a, act.want...)
 	}
 }
 
@@ -157,9 +157,9 @@ func TestOneBlockedByThousandsIsAskedAboutTheAuthorsOfAPageAlone(t *testing.T) {
 		f.put(t, schema.BlockedBy(a, social.NewID(uint16(i), time.UnixMilli(int64(i)))))
 	}
 	f.put(t, schema.BlockedBy(a, f.ids[3]), schema.Mute(a, f.ids[4]))
-	f.wantAmong(t, "blocks", f.Barred, a, f.ids[3])
+	f.wantAmong(t, "blocks", f.Blocked, a, f.ids[3])
 	before, _ := f.rows.Counts()
-	f.wantAmong(t, "blocks", f.Barred, a, f.ids[3])
+	f.wantAmong(t, "blocks", f.Blocked, a, f.ids[3])
 	f.wantAmong(t, "mutes", f.Muted, a, f.ids[4])
 	if after, _ := f.rows.Counts(); after != before+2 {
 		t.Errorf("%d reads for two pages", after-before)
@@ -171,7 +171,7 @@ func TestBlocksThatCannotBeReadAreAnError(t *testing.T) {
 	f := newFixture(2)
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
 	for _, s := range []*graph.Service{f.Service, f.elsewhere(t)} {
-		if _, err := s.Barred(t.Context(), f.ids[0], f.ids); !errors.Is(err, store.ErrUnavailable) {
+		if _, err := s.Blocked(t.Context(), f.ids[0], f.ids); !errors.Is(err, store.ErrUnavailable) {
 			t.Errorf("%v", err)
 		}
 	}

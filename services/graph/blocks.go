@@ -38,18 +38,18 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	return err
 }
 
-// telling bounds how long the reply to a block waits for the mirror.
-const telling = time.Second
+// reverseTimeout bounds how long the reply to a block waits for the reverse index row.
+const reverseTimeout = time.Second
 
-// tell changes a mirror at all reachable owners before the reply, so that after a block neither
+// tell changes a reverse index row at all reachable owners before the reply, so that after a block neither
 // account sees the other. If it fails, fan-out does it later.
-func (s *Service) tell(ctx context.Context, mirror store.Mutation) {
+func (s *Service) tell(ctx context.Context, reverse store.Mutation) {
 	// A separate request, because the reply reports the copies of the block, not of the
-	// mirror.
+	// reverse index row.
 	own := &store.Request{ID: store.RequestOf(ctx).Name()}
-	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, own), telling)
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, own), reverseTimeout)
 	defer cancel()
-	_ = schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{mirror}})
+	_ = schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{reverse}})
 }
 
 // Unblock removes the block of another by the user of a ref, who must be who. It restores

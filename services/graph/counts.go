@@ -19,7 +19,7 @@ const MaxCount = 1_000_000
 type counted struct {
 	social.RelationCounts
 	at      time.Time
-	version uint64 // of the rows, if they were borrowed
+	version uint64 // of the rows, if another node owns them
 }
 
 // countedFamilies are those from which counts are made.
@@ -43,7 +43,7 @@ const (
 // Counts returns the numbers of followers, accounts followed and friends of a user.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
 	slot := schema.User(user).Slot
-	version := cache.Version(ctx, s.loans, slot, countedFamilies...)
+	version := cache.Version(ctx, s.subscriptions, slot, countedFamilies...)
 	current := version != 0 || s.current(ctx, slot)
 	if c, ok := s.counts.Get(user); ok && (c.cheap() && current && c.version == version || !c.cheap() && s.now().Sub(c.at) < costLife) {
 		return c.RelationCounts, nil

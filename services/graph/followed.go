@@ -21,10 +21,10 @@ type followed struct {
 const maxFollowed = 2000
 
 func weighFollowed(_ string, f followed) uint32 {
-	return uint32(barredOverhead + barredBytes*len(f.ids))
+	return uint32(entryOverhead + accountBytes*len(f.ids))
 }
 
-// Follows returns the authors whom the reader follows. It costs as much as Barred.
+// Follows returns the authors whom the reader follows. It costs as much as Blocked.
 func (s *Service) Follows(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
 	if reader == "" || len(authors) == 0 {
 		return nil, nil

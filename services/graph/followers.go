@@ -56,12 +56,12 @@ func (s *Service) turnAway(ctx context.Context, who social.Identity, ref, other 
 	return s.overrule(ctx, store.Mutation{Key: key(id, who.User), Op: store.Remove})
 }
 
-// overrule removes a row of another account with its mirror, and writes further rows of that account.
+// overrule removes a row of another account with its reverse index row, and writes further rows of that account.
 func (s *Service) overrule(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
 	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: append(further, removal)}); err != nil {
 		return fmt.Errorf("write relation %s: %w", removal.Key.Sort, err)
 	}
-	_, mirror, _ := schema.Pair(removal.Key)
-	s.tell(ctx, store.Mutation{Key: mirror, Op: store.Remove})
+	_, reverse, _ := schema.Pair(removal.Key)
+	s.tell(ctx, store.Mutation{Key: reverse, Op: store.Remove})
 	return nil
 }

@@ -2,7 +2,7 @@
 // mutes.
 //
 // Each relation is one row, the source, in the slot of the account that acts.
-// services/fanout writes its mirror to the other account's slot, so the mirror may lag by
+// services/fanout writes its reverse index row to the other account's slot, so the reverse index row may lag by
 // a moment. Hence all lists of an account are read from the account's own slot.
 //
 // Users are friends when each follows the other, or when each has agreed to be. A block
@@ -44,8 +44,8 @@ type Config struct {
 	// session there. If so, a cache entry that Invalidate has not dropped is valid. Nil
 	// means never; then only counts that are slow to compute are cached.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Loans, which may be nil, lets the caches answer for other slots too.
-	Loans store.Loans
+	// Subscriptions, which may be nil, lets the caches answer for other slots too.
+	Subscriptions store.Subscriptions
 	// CacheBytes bounds each of the three caches: of blocks and mutes, of follows, and of
 	// counts. 0 means 8 MiB.
 	CacheBytes uint64
@@ -53,14 +53,14 @@ type Config struct {
 
 // Service implements the operations on relations. It is safe for concurrent use.
 type Service struct {
-	rows     store.Rows
-	users    Directory
-	now      func() time.Time
-	current  func(context.Context, store.Slot) bool
-	loans    store.Loans // may be nil
-	barred   *cache.Cache[barred]
-	followed *cache.Cache[followed]
-	counts   *cache.Cache[counted]
+	rows          store.Rows
+	users         Directory
+	now           func() time.Time
+	current       func(context.Context, store.Slot) bool
+	subscriptions store.Subscriptions // may be nil
+	hiddenCache   *cache.Cache[hiddenSet]
+	followed      *cache.Cache[followed]
+	counts        *cache.Cache[counted]
 }
 
 const defaultCache = 8 << 20
@@ -76,7 +76,7 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	hidden, err := cache.New(cfg.CacheBytes, weighBarred)
+	hidden, err := cache.New(cfg.CacheBytes, weighHidden)
 	if err != nil {
 		return nil, fmt.Errorf("make cache of blocks: %w", err)
 	}
@@ -88,15 +88,15 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make cache of counts: %w", err)
 	}
-	hidden.Borrow(cfg.Loans, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute)
-	follows.Borrow(cfg.Loans, schema.FamilyFollowing)
-	return &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, current: cfg.Current, loans: cfg.Loans, barred: hidden, followed: follows, counts: counts}, nil
+	hidden.Subscribe(cfg.Subscriptions, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute)
+	follows.Subscribe(cfg.Subscriptions, schema.FamilyFollowing)
+	return &Service{rows: cfg.Rows, users: cfg.Users, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, hiddenCache: hidden, followed: follows, counts: counts}, nil
 }
 
 // caches reports whether a reader's blocks, mutes and follows may be cached.
 func (s *Service) caches(ctx context.Context, reader string) bool {
 	slot := schema.User(reader).Slot
-	return s.current(ctx, slot) || s.barred.Borrowed(ctx, slot)
+	return s.current(ctx, slot) || s.hiddenCache.Subscribed(ctx, slot)
 }
 
 // Invalidate is a store.Invalidator: it must be called for every change applied on this
@@ -105,7 +105,7 @@ func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
 		switch k.Family {
 		case schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute:
-			s.barred.Drop(schema.First(k))
+			s.hiddenCache.Drop(schema.First(k))
 		case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked:
 			s.recount(schema.First(k))
 		}
@@ -242,5 +242,5 @@ func (s *Service) pair(ctx context.Context, who social.Identity, ref, other, fie
 
 // Caches returns the service's caches by their names in metrics.
 func (s *Service) Caches() map[string]cache.Measured {
-	return map[string]cache.Measured{"blocks": s.barred, "follows": s.followed, "relation_counts": s.counts}
+	return map[string]cache.Measured{"blocks": s.hiddenCache, "follows": s.followed, "relation_counts": s.counts}
 }

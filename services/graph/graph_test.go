@@ -61,8 +61,8 @@ func newFixture(n int) fixture {
 
 func as(id string) social.Identity { return social.Identity{User: id} }
 
-// mirror writes the mirrors that fan-out would write.
-func (f fixture) mirror(t *testing.T) {
+// reverse writes the reverse index rows that fan-out would write.
+func (f fixture) reverse(t *testing.T) {
 	t.Helper()
 	for _, k := range f.rows.Keys(schema.FamilyFollowing) {
 		follower, followee, _ := schema.Split(k)
@@ -169,7 +169,7 @@ func TestListsGiveEveryoneOnceInOrder(t *testing.T) {
 			friends = append(friends, id)
 		}
 	}
-	f.mirror(t)
+	f.reverse(t)
 	for _, limit := range []int{1, 4, 100} {
 		for name, c := range map[string]struct {
 			list lister
@@ -193,7 +193,7 @@ func TestRelationsAreThoseOfEachAccountAlone(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f.mirror(t)
+	f.reverse(t)
 	ids := []string{muted, "nobody", follower, followed, me}
 	got, err := f.Relations(t.Context(), as(me), ids)
 	want := []social.Related{

@@ -22,7 +22,7 @@ func (f fixture) put(t testing.TB, keys ...store.Key) {
 	}
 }
 
-// random creates random follows among the users, with their mirrors, and returns them by
+// random creates random follows among the users, with their reverse index rows, and returns them by
 // follower.
 func (f fixture) random(t testing.TB, seed uint64, edges int) map[string][]string {
 	t.Helper()

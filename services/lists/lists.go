@@ -28,9 +28,9 @@ type Directory interface {
 
 // Relations reports which accounts are hidden from a user.
 type Relations interface {
-	// Barred returns those of the users who are hidden from the reader because one of the
+	// Blocked returns those of the users who are hidden from the reader because one of the
 	// two blocks the other.
-	Barred(ctx context.Context, reader string, users []string) (map[string]bool, error)
+	Blocked(ctx context.Context, reader string, users []string) (map[string]bool, error)
 }
 
 // Config is what the service needs. All but Now is required.

@@ -33,13 +33,13 @@ func (directory) GetMany(_ context.Context, ids []string) ([]social.User, error)
 	return users, nil
 }
 
-// barred is the set of accounts that block everybody.
-type barred map[string]bool
+// blocked is the set of accounts that block everybody.
+type blocked map[string]bool
 
-func (b barred) Barred(context.Context, string, []string) (map[string]bool, error) { return b, nil }
+func (b blocked) Blocked(context.Context, string, []string) (map[string]bool, error) { return b, nil }
 
-func newService() (*lists.Service, *servicetest.Store, barred) {
-	rows, b := servicetest.New(nil), barred{}
+func newService() (*lists.Service, *servicetest.Store, blocked) {
+	rows, b := servicetest.New(nil), blocked{}
 	return lists.New(lists.Config{Rows: rows, Users: directory{}, Relations: b}), rows, b
 }
 
@@ -161,7 +161,7 @@ func TestListsAndMembersAreBounded(t *testing.T) {
 
 func TestWhomABlockKeepsAwayIsNeitherAddedNorShown(t *testing.T) {
 	t.Parallel()
-	s, _, blocked := newService()
+	s, _, blocks := newService()
 	ann, bob, eve := user(1), user(2), user(3)
 	l, err := s.Create(t.Context(), ann, social.NewList{Title: "friends"})
 	if err != nil {
@@ -170,7 +170,7 @@ func TestWhomABlockKeepsAwayIsNeitherAddedNorShown(t *testing.T) {
 	if err := s.Add(t.Context(), ann, l.ID, bob.User); err != nil {
 		t.Fatal(err)
 	}
-	blocked[bob.User], blocked[eve.User] = true, true
+	blocks[bob.User], blocks[eve.User] = true, true
 	wantKind(t, "add", s.Add(t.Context(), ann, l.ID, eve.User), social.Forbidden)
 	if p, err := s.Members(t.Context(), ann, l.ID, social.Cut{}); err != nil || len(p.Items) != 0 {
 		t.Errorf("%+v, %v", p, err)

@@ -40,14 +40,14 @@ func (s *Service) load(ctx context.Context, who social.Identity, ids []string) (
 	if err != nil {
 		return nil, err
 	}
-	barred, err := s.cfg.Relations.Barred(ctx, who.User, ids)
+	blocked, err := s.cfg.Relations.Blocked(ctx, who.User, ids)
 	if err != nil {
 		return nil, err
 	}
 	users := make([]social.User, len(ids))
 	for i, id := range ids {
 		if len(found) > 0 && found[0].ID == id {
-			if !barred[id] {
+			if !blocked[id] {
 				users[i] = found[0]
 			}
 			found = found[1:]
@@ -64,11 +64,11 @@ func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) 
 	if err != nil {
 		return err
 	}
-	barred, err := s.cfg.Relations.Barred(ctx, who.User, []string{member})
+	blocked, err := s.cfg.Relations.Blocked(ctx, who.User, []string{member})
 	if err != nil {
 		return err
 	}
-	if barred[member] {
+	if blocked[member] {
 		return social.Errorf(social.Forbidden, "cannot add to the list: one of the two accounts blocks the other")
 	}
 	key := schema.ListMember(who.User, id, member)

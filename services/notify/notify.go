@@ -1,9 +1,9 @@
 // Package notify serves notifications, a user's inbox of others' actions, and channels,
 // to which accounts publish messages.
 //
-// services/fanout derives each notification from a mirror in the recipient's slot (a like
+// services/fanout derives each notification from a reverse index row in the recipient's slot (a like
 // beside the post, a follower), and writes it to that slot. It is shown only while the
-// mirror is unchanged and its post is visible. So an inbox is read from one slot as a
+// reverse index row is unchanged and its post is visible. So an inbox is read from one slot as a
 // whole, and undone, blocked, muted or unwanted notifications disappear at once.
 //
 // A channel message is written to its author's slot; fan-out copies it into the channel.
@@ -41,8 +41,8 @@ type Directory interface {
 
 // Relations looks up the accounts hidden from a reader.
 type Relations interface {
-	// Barred returns the accounts hidden from the reader by a block in either direction.
-	Barred(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
+	// Blocked returns the accounts hidden from the reader by a block in either direction.
+	Blocked(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 	// Muted returns the accounts that the reader mutes.
 	Muted(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 }
@@ -93,7 +93,7 @@ func loggedIn(who social.Identity, to string) error {
 // hidden returns a function that reports whether one of the accounts is hidden from who
 // by a block, a mute or moderators.
 func (s *Service) hidden(ctx context.Context, who social.Identity, accounts []string) (func(account string) bool, error) {
-	barred, err := s.relations.Barred(ctx, who.User, accounts)
+	blocked, err := s.relations.Blocked(ctx, who.User, accounts)
 	if err != nil {
 		return nil, err
 	}
@@ -102,5 +102,5 @@ func (s *Service) hidden(ctx context.Context, who social.Identity, accounts []st
 		return nil, err
 	}
 	muted, err := s.relations.Muted(ctx, who.User, accounts)
-	return func(account string) bool { return barred[account] || withheld[account] || muted[account] }, err
+	return func(account string) bool { return blocked[account] || withheld[account] || muted[account] }, err
 }

@@ -57,14 +57,14 @@ func (s *Service) room(ctx context.Context, r store.Range) error {
 // Channels lists the private channels of which who is a member, by title.
 func (s *Service) Channels(ctx context.Context, who social.Identity) ([]social.Channel, error) {
 	var names []string
-	for _, f := range []store.Family{schema.FamilyChannel, schema.FamilyJoined} { // the mirror of a new one may lag
+	for _, f := range []store.Family{schema.FamilyChannel, schema.FamilyJoined} { // the reverse index row of a new one may lag
 		entries, err := s.rows.Scan(ctx, schema.Of(f, who.User, "", false, maxJoined))
 		if err != nil {
 			return nil, fmt.Errorf("list channels of %s: %w", who.User, err)
 		}
 		for _, e := range entries {
 			owner := who.User
-			if member, _, mirrored := schema.Pair(e.Key); mirrored {
+			if member, _, paired := schema.Pair(e.Key); paired {
 				owner = schema.Account(member)
 			}
 			names = append(names, social.PrivateChannel(owner, schema.Last(e.Key)))
@@ -178,11 +178,11 @@ func (s *Service) AddMember(ctx context.Context, who social.Identity, name, othe
 	if err != nil {
 		return err
 	}
-	barred, err := s.relations.Barred(ctx, who.User, []string{member})
+	blocked, err := s.relations.Blocked(ctx, who.User, []string{member})
 	if err != nil {
 		return err
 	}
-	if barred[member] {
+	if blocked[member] {
 		return social.Errorf(social.Forbidden, "cannot add the member: one of the two accounts blocks the other")
 	}
 	if err := s.room(ctx, schema.Below(schema.Channel(owner, id), schema.FamilyChannelMember, "", social.MaxChannelMembers)); err != nil {

@@ -43,7 +43,7 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 	var keys []store.Key
 	for i, id := range ids {
 		k, cached := schema.User(id), false
-		current := s.current(ctx, k.Slot) || s.known.Borrowed(ctx, k.Slot)
+		current := s.current(ctx, k.Slot) || s.known.Subscribed(ctx, k.Slot)
 		if current {
 			all[i], cached = s.known.Get(id)
 		}

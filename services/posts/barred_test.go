@@ -15,9 +15,9 @@ import (
 
 // relations holds the authors hidden from a reader, everywhere or only in timelines.
 type relations struct {
-	barred, muted map[[2]string]bool
-	strangers     map[[2]string]bool // authors that a reader does not follow
-	err           error
+	blocked, muted map[[2]string]bool
+	strangers      map[[2]string]bool // authors that a reader does not follow
+	err            error
 }
 
 func (r *relations) among(m map[[2]string]bool, reader string, authors []string) (map[string]bool, error) {
@@ -28,8 +28,8 @@ func (r *relations) among(m map[[2]string]bool, reader string, authors []string)
 	return found, r.err
 }
 
-func (r *relations) Barred(_ context.Context, reader string, authors []string) (map[string]bool, error) {
-	return r.among(r.barred, reader, authors)
+func (r *relations) Blocked(_ context.Context, reader string, authors []string) (map[string]bool, error) {
+	return r.among(r.blocked, reader, authors)
 }
 
 func (r *relations) Follows(_ context.Context, reader string, authors []string) (map[string]bool, error) {
@@ -47,7 +47,7 @@ func (r *relations) Muted(_ context.Context, reader string, authors []string) (m
 // related returns a service with relations over a fixture's rows.
 func (f fixture) related(t *testing.T) (*posts.Service, *relations) {
 	t.Helper()
-	r := &relations{barred: map[[2]string]bool{}, muted: map[[2]string]bool{}}
+	r := &relations{blocked: map[[2]string]bool{}, muted: map[[2]string]bool{}}
 	now := func() time.Time { return time.UnixMilli(f.at.Add(1)) }
 	users := directory{"ann": f.ann.User, "bob": f.bob.User, "eve": f.eve.User}
 	s, err := posts.New(posts.Config{Rows: f.rows, Users: users, Relations: r, Now: now})
@@ -109,7 +109,7 @@ func TestBlocksHidePostsAndTheirRepostsEverywhereAndMutesInTimelines(t *testing.
 	check("ann muted", "1111", "0010")
 	r.muted = map[[2]string]bool{{f.bob.User, f.eve.User}: true}
 	check("eve muted", "1111", "1100")
-	r.muted, r.barred = nil, map[[2]string]bool{{f.bob.User, f.ann.User}: true}
+	r.muted, r.blocked = nil, map[[2]string]bool{{f.bob.User, f.ann.User}: true}
 	check("ann barred", "0010", "0010")
 	like := store.Mutation{Key: schema.Like(eves.ID, f.ann.User), Op: store.Put}
 	if _, err := f.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{like}}); err != nil {
@@ -177,7 +177,7 @@ func TestCountsAreTheSameForAllAndListsOfWhoLikesLeaveOutTheBlocked(t *testing.T
 	for _, who := range []social.Identity{f.bob, f.eve} {
 		f.put(t, schema.Like(p.ID, who.User))
 	}
-	r.barred[[2]string{f.bob.User, f.eve.User}] = true
+	r.blocked[[2]string{f.bob.User, f.eve.User}] = true
 	raw, err := s.EncodedOne(t.Context(), f.bob, p.ID)
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ type counted struct {
 	social.PostCounts
 	hidden int // replies that are not public
 	at     time.Time
-	// version is that of the rows, if they were borrowed. The cache does not compare it, since
+	// version is that of the rows, if they are remote. The cache does not compare it, since
 	// counts that have changed are good for countAge.
 	version uint64
 }
@@ -81,7 +81,7 @@ func (s *Service) unchanged(ctx context.Context, slot store.Slot, c counted) boo
 	if c.version == 0 {
 		return s.current(ctx, slot)
 	}
-	return c.version == cache.Version(ctx, s.loans, slot, countedKinds[:]...)
+	return c.version == cache.Version(ctx, s.subscriptions, slot, countedKinds[:]...)
 }
 
 // count computes and caches the counts of the posts at the indexes in wanted.
@@ -90,7 +90,7 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 	ranges := make([]store.Range, 0, len(countedKinds)*len(wanted))
 	for n, i := range wanted {
 		id := posts[i].post.ID
-		drops[n], versions[n] = s.tallies.Drops(id), cache.Version(ctx, s.loans, posts[i].slot, countedKinds[:]...)
+		drops[n], versions[n] = s.tallies.Drops(id), cache.Version(ctx, s.subscriptions, posts[i].slot, countedKinds[:]...)
 		for _, family := range countedKinds {
 			ranges = append(ranges, schema.Of(family, id, "", false, social.MaxCount))
 		}

@@ -18,15 +18,15 @@ func (s *Service) readers(ctx context.Context, who social.Identity, to social.Po
 		people := slices.DeleteFunc(append([]string{to.Author}, to.Mentions...), func(id string) bool {
 			return id == who.User || slices.Contains(named, id)
 		})
-		barred := map[string]bool{}
+		blocked := map[string]bool{}
 		if s.relations != nil && len(people) > 0 {
 			var err error
-			if barred, err = s.relations.Barred(ctx, who.User, people); err != nil {
+			if blocked, err = s.relations.Blocked(ctx, who.User, people); err != nil {
 				return nil, err
 			}
 		}
 		for _, id := range people {
-			if !barred[id] && !slices.Contains(readers, id) {
+			if !blocked[id] && !slices.Contains(readers, id) {
 				readers = append(readers, id)
 			}
 		}

@@ -111,7 +111,7 @@ func (s *Service) marksBeside(ctx context.Context, viewer social.Identity, famil
 			}
 			return schema.Others(entries), nil
 		},
-		Load:   s.unbarred(viewer),
+		Load:   s.unblocked(viewer),
 		Hidden: func(u social.User) bool { return u.ID == "" },
 	}.Page(ctx, cut)
 }

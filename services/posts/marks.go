@@ -40,7 +40,7 @@ func (s *Service) marks(ctx context.Context, viewer social.Identity, posts []*vi
 	}
 	slot, _ := social.SlotOf(viewer.User)
 	newest := marked{since: "~"} // after all ids
-	if s.current(ctx, store.Slot(slot)) || s.marksOf.Borrowed(ctx, store.Slot(slot)) {
+	if s.current(ctx, store.Slot(slot)) || s.marksOf.Subscribed(ctx, store.Slot(slot)) {
 		var err error
 		if newest, err = s.newestMarks(ctx, viewer.User); err != nil {
 			return nil, err

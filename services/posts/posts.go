@@ -44,8 +44,8 @@ type Config struct {
 	// session there. If so, a cache entry that Invalidate has not dropped is valid. It is
 	// called for every post of a page. Nil means never; then nothing is cached.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Loans, which may be nil, lets the caches answer for other slots too.
-	Loans store.Loans
+	// Subscriptions, which may be nil, lets the caches answer for other slots too.
+	Subscriptions store.Subscriptions
 	// CacheBytes bounds the cache of encoded posts. 0 means 32 MiB. The caches of pages, of counts
 	// and of viewers' likes and reposts get a quarter of it each, those of accounts and polls an eighth.
 	CacheBytes uint64
@@ -57,17 +57,17 @@ type Service struct {
 	users Directory
 	now   func() time.Time
 	// policy and relations may be nil.
-	policy    Policy
-	relations Relations
-	current   func(context.Context, store.Slot) bool
-	loans     store.Loans // may be nil
-	cache     *cache.Cache[*view]
-	tallies   *cache.Cache[counted]
-	marksOf   *cache.Cache[marked]
-	known     *cache.Cache[account]
-	results   *cache.Cache[result]
-	pages     *cache.Cache[page]
-	clock     *clock
+	policy        Policy
+	relations     Relations
+	current       func(context.Context, store.Slot) bool
+	subscriptions store.Subscriptions // may be nil
+	cache         *cache.Cache[*view]
+	tallies       *cache.Cache[counted]
+	marksOf       *cache.Cache[marked]
+	known         *cache.Cache[account]
+	results       *cache.Cache[result]
+	pages         *cache.Cache[page]
+	clock         *clock
 }
 
 const defaultCache = 32 << 20
@@ -83,7 +83,7 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, current: cfg.Current, loans: cfg.Loans, clock: new(clock)}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
 	var errs [6]error
 	s.cache, errs[0] = cache.New(cfg.CacheBytes, weigh)
 	s.tallies, errs[1] = cache.New(cfg.CacheBytes/4, weighCount)
@@ -94,9 +94,9 @@ func New(cfg Config) (*Service, error) {
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("make caches of posts: %w", err)
 	}
-	s.cache.Borrow(cfg.Loans, schema.FamilyPost)
-	s.marksOf.Borrow(cfg.Loans, markKinds[:]...)
-	s.known.Borrow(cfg.Loans, schema.FamilyUser)
+	s.cache.Subscribe(cfg.Subscriptions, schema.FamilyPost)
+	s.marksOf.Subscribe(cfg.Subscriptions, markKinds[:]...)
+	s.known.Subscribe(cfg.Subscriptions, schema.FamilyUser)
 	return s, nil
 }
 

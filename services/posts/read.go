@@ -138,7 +138,7 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 			views[i] = nil
 		}
 	}
-	return s.hideBarred(ctx, viewer, views, authors)
+	return s.hideBlocked(ctx, viewer, views, authors)
 }
 
 // hideUnfollowed clears the views of followers-only posts whose author the viewer does
@@ -186,7 +186,7 @@ func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
 		}
 	}
 	for _, i := range afar {
-		look(i, s.cache.Borrowed(ctx, schema.Post(ids[i]).Slot))
+		look(i, s.cache.Subscribed(ctx, schema.Post(ids[i]).Slot))
 	}
 	if len(wanted) == 0 {
 		return views, nil

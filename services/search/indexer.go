@@ -203,7 +203,7 @@ func (x *Indexer) begin() error {
 		if err != nil || !usable {
 			return err
 		}
-		return x.recall(s)
+		return x.restore(s)
 	})
 	if err != nil || !usable {
 		if err != nil {
@@ -214,7 +214,7 @@ func (x *Indexer) begin() error {
 	return nil
 }
 
-func (x *Indexer) recall(s text.Snapshot) error {
+func (x *Indexer) restore(s text.Snapshot) error {
 	for i := range x.cfg.Partitions() {
 		p := store.Partition(i)
 		has, err := s.Note(partNote(p))

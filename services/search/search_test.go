@@ -28,15 +28,15 @@ import (
 // can be read from any node.
 type world struct {
 	*search.Service
-	t             *testing.T
-	nodes         []*machine
-	all           *servicetest.Store
-	texts         *posts.Service
-	names         map[string]string
-	asked         int  // requests to nodes
-	earlier       bool // these are answered as those of the previous build
-	barred, muted map[string]bool
-	cut           error // when blocks are read
+	t              *testing.T
+	nodes          []*machine
+	all            *servicetest.Store
+	texts          *posts.Service
+	names          map[string]string
+	asked          int  // requests to nodes
+	earlier        bool // these are answered as those of the previous build
+	blocked, muted map[string]bool
+	cut            error // when blocks are read
 
 	mu sync.Mutex
 }
@@ -233,9 +233,9 @@ func (w *world) GetMany(ctx context.Context, ids []string) (found []social.User,
 	return found, nil
 }
 
-// Barred implements search.Relations.
-func (w *world) Barred(_ context.Context, reader string, _ []string) (map[string]bool, error) {
-	return w.barred, w.cut
+// Blocked implements search.Relations.
+func (w *world) Blocked(_ context.Context, reader string, _ []string) (map[string]bool, error) {
+	return w.blocked, w.cut
 }
 
 // Muted implements posts.Relations.
@@ -261,7 +261,7 @@ func (w *world) Followed(ctx context.Context, reader string, limit int) ([]strin
 
 // Hidden implements search.Relations.
 func (w *world) Hidden(_ context.Context, _ string, muted bool) ([]string, error) {
-	hidden := slices.Collect(maps.Keys(w.barred))
+	hidden := slices.Collect(maps.Keys(w.blocked))
 	if muted {
 		hidden = slices.AppendSeq(hidden, maps.Keys(w.muted))
 	}
@@ -503,7 +503,7 @@ func TestBlocksAndMutesHoldInSearches(t *testing.T) {
 		if got := w.finds(bob, social.Search{Query: "grape", Author: "@ada"}); len(got) != 1 {
 			t.Errorf("asked for by name, a muted author has %q", got)
 		}
-		w.muted, w.barred = nil, map[string]bool{ada.User: true}
+		w.muted, w.blocked = nil, map[string]bool{ada.User: true}
 		for range 50 {
 			w.post(ada, "grape grape grape", social.Public)
 		}

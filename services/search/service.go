@@ -34,8 +34,8 @@ type Users interface {
 // Relations looks up what a reader may find. An empty reader sees all users and follows
 // none.
 type Relations interface {
-	// Barred returns the users hidden from the reader by a block in either direction.
-	Barred(ctx context.Context, reader string, users []string) (map[string]bool, error)
+	// Blocked returns the users hidden from the reader by a block in either direction.
+	Blocked(ctx context.Context, reader string, users []string) (map[string]bool, error)
 	// Hidden lists these users and, if muted is set, those whom the reader mutes. It may
 	// return none if there are very many.
 	Hidden(ctx context.Context, reader string, muted bool) ([]string, error)
@@ -142,14 +142,14 @@ func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.S
 		if err != nil {
 			return nil, err
 		}
-		var barred map[string]bool
+		var blocked map[string]bool
 		if !viewer.Anonymous() {
-			if barred, err = s.cfg.Relations.Barred(ctx, viewer.User, ids); errors.Is(err, store.ErrUnavailable) {
+			if blocked, err = s.cfg.Relations.Blocked(ctx, viewer.User, ids); errors.Is(err, store.ErrUnavailable) {
 				err = nil
 			}
 		}
 		for i := range users {
-			if !barred[users[i].ID] && found(users[i]) {
+			if !blocked[users[i].ID] && found(users[i]) {
 				out[slices.Index(ids, users[i].ID)] = &users[i]
 			}
 		}

@@ -226,7 +226,7 @@ func (im *importing) profile(ctx context.Context, b []byte) error {
 		l.DisplayName = "" // it follows the username
 	}
 	_, err := im.users.Update(ctx, im.who, im.who.User, social.UserPatch{
-		DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: elsewhere(l.Avatar), Header: elsewhere(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
+		DisplayName: &l.DisplayName, Bio: &l.Bio, Avatar: externalURL(l.Avatar), Header: externalURL(l.Header), Fields: cmp.Or(l.Fields, &[]social.ProfileField{}),
 		Locked: kept(l.Locked), Unsearchable: kept(l.Unsearchable),
 	})
 	if err == nil && len(l.MutedWords) > 0 {
@@ -260,8 +260,8 @@ func kept(on bool) *bool {
 	return nil
 }
 
-// elsewhere returns the address of a picture unless it was uploaded to the exporting cluster.
-func elsewhere(picture string) *string {
+// externalURL returns the address of a picture unless it was uploaded to the exporting cluster.
+func externalURL(picture string) *string {
 	if social.MediaOf(picture) != "" {
 		return nil
 	}

@@ -103,7 +103,7 @@ func (s *Service) Invalidate(keys []store.Key) {
 // cachesHome reports whether what makes up a reader's home may be cached.
 func (s *Service) cachesHome(ctx context.Context, reader string) bool {
 	slot := schema.User(reader).Slot
-	return s.current(ctx, slot) || s.caches.homes.Borrowed(ctx, slot)
+	return s.current(ctx, slot) || s.caches.homes.Subscribed(ctx, slot)
 }
 
 // pushed returns the entries of a home timeline that fan-out wrote. The newest page is

@@ -38,8 +38,8 @@ type Config struct {
 	// session there, so that Invalidate was called for every change. Nil means never;
 	// then nothing is cached.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Loans, which may be nil, lets the homes of other slots be cached too.
-	Loans store.Loans
+	// Subscriptions, which may be nil, lets the homes of other slots be cached too.
+	Subscriptions store.Subscriptions
 	// CacheBytes bounds each of the caches, of the newest home entries and of the
 	// newest posts of authors that are merged. 0 means 16 MiB.
 	CacheBytes uint64
@@ -73,8 +73,8 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make caches of timelines: %w", err)
 	}
-	kept.homes.Borrow(cfg.Loans, schema.FamilyHome)
-	kept.merged.Borrow(cfg.Loans, schema.FamilyMerged, schema.FamilyFollowing)
+	kept.homes.Subscribe(cfg.Subscriptions, schema.FamilyHome)
+	kept.merged.Subscribe(cfg.Subscriptions, schema.FamilyMerged, schema.FamilyFollowing)
 	return &Service{rows: cfg.Rows, posts: cfg.Posts, current: cfg.Current, now: cfg.Now, caches: kept}, nil
 }
 

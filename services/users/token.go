@@ -131,7 +131,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	current := s.current(ctx, t.slot)
 	changes := s.tokens.count(t.slot).Load()
 	if !current {
-		version := cache.Version(ctx, s.loans, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
+		version := cache.Version(ctx, s.subscriptions, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
 		current, changes = version != 0, changes+version
 	}
 	if current && t.goodAt.Load() == changes+1 {

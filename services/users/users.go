@@ -52,8 +52,8 @@ type Config struct {
 	// session there, so that Invalidate was called for every change. Nil means never;
 	// then every Authenticate reads the store.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Loans, which may be nil, spares that read for other slots too.
-	Loans store.Loans
+	// Subscriptions, which may be nil, spares that read for other slots too.
+	Subscriptions store.Subscriptions
 	// Mixed reports whether some node runs a build that does not know log-ins as rows. While
 	// it does, none are written, and renewed tokens expire with those that they replace. Nil
 	// means never.
@@ -76,18 +76,18 @@ type Config struct {
 
 // Service manages accounts. It is safe for concurrent use.
 type Service struct {
-	rows      store.Rows
-	now       func() time.Time
-	current   func(context.Context, store.Slot) bool
-	loans     store.Loans // may be nil
-	mixed     func() bool
-	ended     func(context.Context, string)
-	policy    Policy // may be nil
-	mail      Mail
-	codeKey   []byte
-	passwords *hasher
-	key       paseto.V4SymmetricKey
-	tokens    *tokenCache
+	rows          store.Rows
+	now           func() time.Time
+	current       func(context.Context, store.Slot) bool
+	subscriptions store.Subscriptions // may be nil
+	mixed         func() bool
+	ended         func(context.Context, string)
+	policy        Policy // may be nil
+	mail          Mail
+	codeKey       []byte
+	passwords     *hasher
+	key           paseto.V4SymmetricKey
+	tokens        *tokenCache
 }
 
 // New returns the service. It fails only when a bound in cfg is out of range.
@@ -121,7 +121,7 @@ func New(cfg Config) (*Service, error) {
 		return nil, err
 	}
 	return &Service{
-		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, loans: cfg.Loans, mixed: cfg.Mixed, ended: cfg.Ended,
+		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, mixed: cfg.Mixed, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens,
 	}, nil
 }

@@ -270,7 +270,7 @@ func (s *Store) commit(t *txn) error {
 		return err
 	}
 	s.cfg.Invalidate(t.stale)
-	s.lender.changed(t.stale)
+	s.tracker.changed(t.stale)
 	s.settleTxn(t)
 	if n := len(t.changes); n > 0 {
 		s.tail.add(t.changes)

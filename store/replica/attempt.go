@@ -23,14 +23,14 @@ type job[T any] struct {
 	order     []p2p.NodeID // nil means that of orderFor
 	local     func(context.Context) (T, error)
 	remote    func(context.Context, p2p.NodeID) (T, error)
-	// unjudged excludes the duration from the Router's statistics, since it depends on
+	// untimed excludes the duration from the Router's statistics, since it depends on
 	// the client's request and not on the owner.
-	unjudged bool
+	untimed bool
 	// serial means that order is the same on all nodes and must be kept.
 	serial bool
-	// modest marks a read that demands nothing, or a write for which no client waits or no other
+	// preferLocal marks a read that demands nothing, or a write for which no client waits or no other
 	// owner would be chosen. If this node serves the partition, it does the job without weighing them.
-	modest bool
+	preferLocal bool
 }
 
 // run sends the job to the first owner in order that accepts it. It skips owners that
@@ -39,14 +39,14 @@ type job[T any] struct {
 // alive, one round is enough.
 func (j job[T]) run(ctx context.Context) (T, error) {
 	s := j.s
-	if j.modest && s.serves(j.partition) {
+	if j.preferLocal && s.serves(j.partition) {
 		if out, err := j.askOne(ctx, s.cfg.Self); err == nil || !passOver(err) {
 			return out, err
 		}
 	}
 	if j.order == nil {
 		j.order = s.orderFor(j.op, j.partition)
-		if at := slices.Index(j.order, s.lenderOf(store.RequestOf(ctx), j.partition)); at > 0 && j.op != OpWrite {
+		if at := slices.Index(j.order, s.sourceFor(store.RequestOf(ctx), j.partition)); at > 0 && j.op != OpWrite {
 			j.order[0], j.order[at] = j.order[at], j.order[0]
 		}
 	}
@@ -143,7 +143,7 @@ const (
 
 // askOne lets one node do the job.
 func (j job[T]) askOne(ctx context.Context, node p2p.NodeID) (out T, err error) {
-	if !j.unjudged {
+	if !j.untimed {
 		done := j.s.cfg.Router.Begin(j.op, node)
 		defer func() { done(outcomeOf(err)) }()
 	}
@@ -199,7 +199,7 @@ func hedge[T any](ctx context.Context, s *Store, op Op, first, second func(conte
 	}
 }
 
-// errAllAway means that no owner could be reached, so that a stand-in may take the write.
+// errAllAway means that no owner could be reached, so that a hint holder may take the write.
 // It does not apply if an owner answers that it does not serve the partition yet.
 var errAllAway = fmt.Errorf("%w: none could be reached", store.ErrUnavailable)
 
@@ -228,7 +228,7 @@ func outcomeOf(err error) Outcome {
 		errors.As(err, &remote):
 		return Refused
 	case isOneOf(err, errNotServing, store.ErrBehind, store.ErrUnavailable):
-		return NoVerdict
+		return Inconclusive
 	default:
 		return Answered
 	}

@@ -107,8 +107,8 @@ func (s *Store) pieces(rows []store.Entry, durability int) ([]restoreRequest, er
 func (s *Store) restoreAt(ctx context.Context, request restoreRequest) (restoreReply, error) {
 	return job[restoreReply]{
 		s: s, op: OpWrite, partition: request.Partition, order: s.serialOrder(request.Partition),
-		serial:   true,
-		unjudged: true, // it is much larger than other writes
+		serial:  true,
+		untimed: true, // it is much larger than other writes
 		local: func(ctx context.Context) (restoreReply, error) {
 			return s.restoreHere(ctx, request)
 		},
@@ -233,11 +233,11 @@ func (t *txn) revive(p store.Partition, r revival) (delta, error) {
 	d := delta{partition: p, dot: t.nextDot(p)}
 	var newest hlc.Timestamp
 	for _, e := range r.rows {
-		standing, err := t.read(e.Key)
+		stored, err := t.read(e.Key)
 		if err != nil {
 			return delta{}, err
 		}
-		if lacks(standing.row, e.Row, r.birth) {
+		if lacks(stored.row, e.Row, r.birth) {
 			d.rows = append(d.rows, store.Entry{Key: e.Key, Row: reborn(e.Row, r.birth, d.dot)})
 			newest = max(newest, e.Row.Time())
 		}
@@ -253,8 +253,8 @@ func (t *txn) revive(p store.Partition, r revival) (delta, error) {
 
 // lacks reports whether a row has exactly those births of its backup that precede the
 // given one. Otherwise that birth exists already, or the row has been replaced.
-func lacks(standing, backup crdt.Row, birth int) bool {
-	return len(standing.Births) == birth && !slices.ContainsFunc(standing.Births, func(b crdt.Birth) bool {
+func lacks(stored, backup crdt.Row, birth int) bool {
+	return len(stored.Births) == birth && !slices.ContainsFunc(stored.Births, func(b crdt.Birth) bool {
 		return !slices.ContainsFunc(backup.Births, func(o crdt.Birth) bool { return b.Time == o.Time && bytes.Equal(b.Value, o.Value) })
 	})
 }

@@ -153,19 +153,19 @@ func (c *cluster) indexed(f store.Family) bool {
 
 // transport wraps the transport of a node as its build requires.
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
-	t = tellingTransport{t, c}
+	t = recordingTransport{t, c}
 	if c.earlier[t.Self()] {
 		return earlierTransport{t}
 	}
 	return t
 }
 
-type tellingTransport struct {
+type recordingTransport struct {
 	p2p.Transport
 	cluster *cluster
 }
 
-func (t tellingTransport) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error) {
+func (t recordingTransport) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error) {
 	if told := t.cluster.calling.Load(); told != nil {
 		(*told)(t.Self(), to, protocol)
 	}
@@ -175,7 +175,7 @@ func (t tellingTransport) Call(ctx context.Context, to p2p.NodeID, protocol stri
 	return t.Transport.Call(ctx, to, protocol, request)
 }
 
-func (t tellingTransport) Send(ctx context.Context, to p2p.NodeID, protocol string, message []byte) error {
+func (t recordingTransport) Send(ctx context.Context, to p2p.NodeID, protocol string, message []byte) error {
 	if told := t.cluster.sending.Load(); told != nil {
 		(*told)(t.Self(), to)
 	}

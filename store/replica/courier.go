@@ -19,7 +19,7 @@ const (
 	courierRest = time.Minute
 	// detourTime is how long batches for a peer go by gossip after a failure, at least.
 	detourTime = 10 * time.Second
-	// A courier is busy once it has had more than busyRate letters a second, by busyBurst of them.
+	// A courier is busy once it has had more than busyRate messages a second, by busyBurst of them.
 	busyRate, busyBurst = 200, 16
 	// linger is how long it then holds back batches for which nobody waits.
 	linger = 20 * time.Millisecond
@@ -34,25 +34,25 @@ type couriers struct {
 }
 
 type courier struct {
-	queue  chan letter
-	urgent chan struct{} // signals a letter that must not linger
+	queue  chan envelope
+	urgent chan struct{} // signals a message that must not linger
 	pace   *rate.Limiter
 }
 
-type letter struct {
+type envelope struct {
 	message []byte
 	of      *ownerSet // of a batch; nil for acknowledgements
 	spare   bool      // no write waits for this copy, unless another fails
 	busy    bool      // it came to a busy courier
 }
 
-// send queues a letter, unless too many wait. Close must be waiting for the caller.
-func (s *Store) send(to p2p.NodeID, l letter) {
+// send queues a message, unless too many wait. Close must be waiting for the caller.
+func (s *Store) send(to p2p.NodeID, l envelope) {
 	s.couriers.mu.Lock()
 	defer s.couriers.mu.Unlock()
 	c := s.couriers.queues[to]
 	if c == nil {
-		c = &courier{make(chan letter, courierQueue), make(chan struct{}, 1), rate.NewLimiter(busyRate, busyBurst)}
+		c = &courier{make(chan envelope, courierQueue), make(chan struct{}, 1), rate.NewLimiter(busyRate, busyBurst)}
 		s.couriers.queues[to] = c
 		s.done.Go(func() { s.runCourier(to, c) })
 	}
@@ -73,13 +73,13 @@ func (c *courier) urge() {
 	}
 }
 
-// beckon asks the other owners of a partition for the batches that they hold back, with an
-// acknowledgement of none. It gives way to the letters of writes.
-func (s *Store) beckon(p store.Partition) {
+// requestFlush asks the other owners of a partition for the batches that they hold back, with an
+// acknowledgement of none. It gives way to the messages of writes.
+func (s *Store) requestFlush(p store.Partition) {
 	s.spawn(func() {
 		for _, peer := range s.placement.Load().sets[p].owners {
 			if c := s.couriers.of(peer); s.alive(peer) && (c == nil || len(c.queue) < courierQueue/4) {
-				s.send(peer, letter{message: []byte{ackMark, ackCopy}})
+				s.send(peer, envelope{message: []byte{ackMark, ackCopy}})
 			}
 		}
 	})
@@ -92,7 +92,7 @@ func (c *couriers) of(peer p2p.NodeID) *courier {
 	return c.queues[peer]
 }
 
-// runCourier sends letters in order. Spare ones that come in quick succession leave together, or
+// runCourier sends messages in order. Spare ones that come in quick succession leave together, or
 // with the next urgent one, so that the peer takes one packet and one sync for them.
 func (s *Store) runCourier(to p2p.NodeID, c *courier) {
 	rest := time.NewTicker(courierRest)
@@ -131,10 +131,10 @@ func (c *courier) linger(ctx context.Context) {
 	}
 }
 
-// carry sends a letter. If that has failed, it uses the protocols that all builds speak.
-func (s *Store) carry(to p2p.NodeID, l letter) {
+// carry sends a message. If that has failed, it uses the protocols that all builds speak.
+func (s *Store) carry(to p2p.NodeID, l envelope) {
 	switch {
-	case !s.couriers.avoid(to) && s.sent(to, protoLetter, l.message):
+	case !s.couriers.avoid(to) && s.sent(to, protoMessage, l.message):
 	case l.of == nil:
 		s.sent(to, protoAck, l.message[1:])
 	default:
@@ -162,7 +162,7 @@ func (c *couriers) retire(to p2p.NodeID) bool {
 }
 
 // direct reports whether batches go to each of their other owners. If one of them is hard to reach,
-// or runs a build that takes no letters, they go by gossip, which costs more and finds a way around.
+// or runs a build that takes no messages, they go by gossip, which costs more and finds a way around.
 func (s *Store) direct(set *ownerSet) bool {
 	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.couriers.avoid(peer) || !s.alive(peer) })
 }
@@ -181,7 +181,7 @@ func (s *Store) spread(d *delivery, direct bool) {
 	}
 	quickest := d.topic.quickest.Load()
 	for _, peer := range d.topic.peers {
-		s.send(peer, letter{message: d.message, of: d.topic, spare: !d.forAll && quickest != nil && peer != *quickest})
+		s.send(peer, envelope{message: d.message, of: d.topic, spare: !d.forAll && quickest != nil && peer != *quickest})
 	}
 }
 

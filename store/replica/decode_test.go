@@ -56,11 +56,11 @@ func entries(n int, start string, value []byte) *batch {
 func TestAPackedBatchSaysTheSameInFewerBytes(t *testing.T) {
 	t.Parallel()
 	b := entries(100, strings.Repeat("h", 35), nil)
-	plain, letter := b.append(nil, plainBatch), b.append(nil, packedBatch)
-	if 4*len(letter) > len(plain) {
-		t.Errorf("%d bytes of %d", len(letter), len(plain))
+	plain, envelope := b.append(nil, plainBatch), b.append(nil, packedBatch)
+	if 4*len(envelope) > len(plain) {
+		t.Errorf("%d bytes of %d", len(envelope), len(plain))
 	}
-	got, err := decodeBatch(letter, eighth)
+	got, err := decodeBatch(envelope, eighth)
 	if err != nil || !bytes.Equal(got.append(nil, plainBatch), plain) {
 		t.Fatalf("it came back as %+v, %v", got, err)
 	}

@@ -191,7 +191,7 @@ type batch struct {
 	bytes       int64 // of its keys and rows, if it was decoded
 }
 
-// The first byte of an encoded batch. Only letters have packed ones: all who take those read them.
+// The first byte of an encoded batch. Only messages have packed ones: all who take those read them.
 const plainBatch, packedBatch = 1, 2
 
 func (b *batch) append(out []byte, version byte) []byte {

@@ -89,7 +89,7 @@ func TestAHintThatComesWithTheLastOfADropIsKeptWhole(t *testing.T) {
 		s.forgo(t)
 		sweep := &sweeping{partition: 0, done: make(chan error, 1)}
 		hint := newLocalWrite(0, putOf(hinted), 1)
-		hint.standIn = true
+		hint.asHint = true
 		both := together{sweep, hint}
 		if err := s.do(ctx, both); err != nil || hint.err != nil {
 			t.Fatal(err, hint.err)

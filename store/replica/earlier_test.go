@@ -85,7 +85,7 @@ func TestRowsOfFamiliesThatABuildDoesNotKnowAreKeptAndPassedOn(t *testing.T) {
 	})
 }
 
-func TestANodeThatTakesNoLettersGetsBatchesAndAcknowledgementsAtOnce(t *testing.T) {
+func TestANodeThatTakesNoMessagesGetsBatchesAndAcknowledgementsAtOnce(t *testing.T) {
 	t.Parallel()
 	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, _ p2p.NodeID) {
 		c.upgrade(owners[0])

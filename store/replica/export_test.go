@@ -2,11 +2,11 @@ package replica
 
 import "grapevine/store"
 
-// RecallMany makes as many recalls as a lender remembers.
-func (s *Store) RecallMany() {
-	for range maxRecalls {
+// InvalidateMany makes as many invalidations as a tracker remembers.
+func (s *Store) InvalidateMany() {
+	for range maxInvalidations {
 		k := store.Key{Family: 255}
-		lend(s.lender, shelfOfKey, k)
-		s.lender.changed([]store.Key{k})
+		track(s.tracker, groupOfKey, k)
+		s.tracker.changed([]store.Key{k})
 	}
 }

@@ -5,7 +5,7 @@ package replica
 type fault string
 
 const (
-	dropHint            fault = "drop-hint"              // a stand-in loses what it accepted
+	dropHint            fault = "drop-hint"              // a hint holder loses what it accepted
 	reuseDot            fault = "reuse-dot"              // a dot is used twice
 	ackBeforeFsync      fault = "ack-before-fsync"       // a write is visible before its commit
 	dropMarksEarly      fault = "drop-marks-early"       // a page does not mark the births that its dots ended

@@ -22,13 +22,13 @@ func (s *Store) anyOwner(p store.Partition) bool {
 	return place.own[p] || slices.ContainsFunc(place.sets[p].owners, s.alive)
 }
 
-// standIn accepts a write to a partition whose owners are all unreachable: a hint. Its
+// asHint accepts a write to a partition whose owners are all unreachable: a hint. Its
 // rows are stored as a copy that does not count. Anti-entropy transfers them to the
 // owners when these return, and the copy is dropped once all owners have them.
 //
-// A stand-in cannot wait for the session's writes on other nodes, so it refuses a write
+// A hint holder cannot wait for the session's writes on other nodes, so it refuses a write
 // that depends on them.
-func (s *Store) standIn(ctx context.Context, p store.Partition, w store.Write, size int, d demand, durability int) (store.Receipt, error) {
+func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, size int, d demand, durability int) (store.Receipt, error) {
 	if s.hintBytes()+int64(size) > maxHints {
 		return store.Receipt{}, store.ErrUnavailable
 	}
@@ -40,7 +40,7 @@ func (s *Store) standIn(ctx context.Context, p store.Partition, w store.Write, s
 		return store.Receipt{}, err
 	}
 	local := newLocalWrite(p, w, size)
-	local.standIn, local.blind = true, !s.sees(p, needs)
+	local.asHint, local.blind = true, !s.sees(p, needs)
 	if err := s.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}
@@ -66,11 +66,11 @@ func (s *Store) hintBytes() (bytes int64) {
 	return bytes
 }
 
-// standInState is the state of a request to hold a delivery.
-type standInState uint8
+// holderState is the state of a request to hold a delivery.
+type holderState uint8
 
 const (
-	asked standInState = iota
+	asked holderState = iota
 	keeps
 	refused
 )
@@ -78,14 +78,14 @@ const (
 // enlist asks more nodes to hold a delivery while owners are away, so that a write gets
 // the requested number of copies. It reports whether it asked any new node.
 func (s *Store) enlist(d *delivery, missing int) bool {
-	chosen := s.chooseStandIns(d, missing)
+	chosen := s.chooseHintHolders(d, missing)
 	for _, peer := range chosen {
 		s.spawn(func() { s.askToHold(d, peer) })
 	}
 	return len(chosen) > 0
 }
 
-func (s *Store) chooseStandIns(d *delivery, missing int) []p2p.NodeID {
+func (s *Store) chooseHintHolders(d *delivery, missing int) []p2p.NodeID {
 	var able []p2p.NodeID
 	for _, m := range s.placement.Load().ring.View().Members() {
 		if m.State == ring.Active && m.Node != s.cfg.Self && s.cfg.Members.Alive(m.Node) && !slices.Contains(d.topic.peers, m.Node) {
@@ -97,13 +97,13 @@ func (s *Store) chooseStandIns(d *delivery, missing int) []p2p.NodeID {
 	defer d.mu.Unlock()
 	var chosen []p2p.NodeID
 	for _, peer := range able {
-		if _, before := d.standIns[peer]; before || len(chosen) == missing {
+		if _, before := d.hintHolders[peer]; before || len(chosen) == missing {
 			continue
 		}
-		if d.standIns == nil {
-			d.standIns = map[p2p.NodeID]standInState{}
+		if d.hintHolders == nil {
+			d.hintHolders = map[p2p.NodeID]holderState{}
 		}
-		d.standIns[peer] = asked
+		d.hintHolders[peer] = asked
 		chosen = append(chosen, peer)
 	}
 	return chosen
@@ -123,10 +123,10 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err == nil {
-		d.standIns[peer] = keeps
+		d.hintHolders[peer] = keeps
 	} else {
-		d.standIns[peer] = refused
-		s.log.Debug("a stand-in does not keep a batch", "peer", peer.Short(), "error", err)
+		d.hintHolders[peer] = refused
+		s.log.Debug("a peer does not hold a hint", "peer", peer.Short(), "error", err)
 	}
 	d.wake()
 }

@@ -15,22 +15,22 @@ const Wire = 3
 
 // The protocol names of this package.
 const (
-	protoLetter   = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
-	protoPush     = "replica/push"     // batch -> nothing, when durable
-	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
-	protoAck      = "replica/ack"      // one-way: numbers of durable batches
-	protoRing     = "replica/ring"     // ring view -> ring view
-	protoSeen     = "replica/seen"     // replica -> highest known sequence numbers
-	protoSync     = "replica/sync"     // digests
-	protoVecs     = "replica/vecs"     // version vectors
-	protoFetch    = "replica/fetch"    // missing dots -> page
-	protoSnapshot = "replica/snapshot" // key -> page of the rows after it
-	protoCompare  = "replica/compare"  // digests of vector and rows -> whether they are equal
-	protoRead     = "replica/read"     // read on behalf of another node
-	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
-	protoRecall   = "replica/recall/2" // a number -> what has changed since, of the rows that peers have read
-	protoWrite    = "replica/write"    // write on behalf of another node: see writeProtocol
-	protoRestore  = "replica/restore"  // rows of a backup
+	protoMessage       = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
+	protoPush          = "replica/push"     // batch -> nothing, when durable
+	protoHold          = "replica/hold"     // batch -> nothing, when kept for unreachable owners
+	protoAck           = "replica/ack"      // one-way: numbers of durable batches
+	protoRing          = "replica/ring"     // ring view -> ring view
+	protoSeen          = "replica/seen"     // replica -> highest known sequence numbers
+	protoSync          = "replica/sync"     // digests
+	protoVecs          = "replica/vecs"     // version vectors
+	protoFetch         = "replica/fetch"    // missing dots -> page
+	protoSnapshot      = "replica/snapshot" // key -> page of the rows after it
+	protoCompare       = "replica/compare"  // digests of vector and rows -> whether they are equal
+	protoRead          = "replica/read"     // read on behalf of another node
+	protoLookup        = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
+	protoInvalidations = "replica/recall/2" // a number -> what has changed since, of the rows that peers have read
+	protoWrite         = "replica/write"    // write on behalf of another node: see writeProtocol
+	protoRestore       = "replica/restore"  // rows of a backup
 )
 
 // writeProtocol returns the name of a version of the protocol for writes. All versions have
@@ -43,11 +43,11 @@ func writeProtocol(version int) string {
 	return fmt.Sprintf("%s/%d", protoWrite, version)
 }
 
-// ackMark begins a letter with acknowledgements. No batch has this version. Both share a stream,
+// ackMark begins a message with acknowledgements. No batch has this version. Both share a stream,
 // so that all that follows from a commit reaches a peer in one packet.
 const ackMark = 0
 
-func (s *Store) handleLetter(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
+func (s *Store) handleMessage(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	if len(message) > 0 && message[0] == ackMark {
 		return s.handleAck(ctx, from, message[1:])
 	}
@@ -154,13 +154,13 @@ func (a acks) add(to ackTo, number uint64) {
 
 func (s *Store) flushAcks() {
 	for to, message := range s.acks {
-		s.send(to.peer, letter{message: message})
+		s.send(to.peer, envelope{message: message})
 	}
 	clear(s.acks)
 }
 
 // handleAck processes a message with the kind of the acknowledgements and the numbers of
-// the batches. One without numbers is from beckon.
+// the batches. One without numbers is from requestFlush.
 func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	if len(message)%8 != 1 || message[0] > ackLagging {
 		return nil, s.malformed(from, errMalformed)

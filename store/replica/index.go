@@ -137,13 +137,13 @@ func (s *Store) scanShare(ctx context.Context, place *placement, sh *share, r st
 	}
 	entries, _, err := hedge(ctx, s, OpIndex,
 		func(ctx context.Context) ([]store.Entry, error) { return s.scanIndexAt(ctx, sh, r) },
-		func(ctx context.Context) ([]store.Entry, error) { return s.scanElsewhere(ctx, place, sh, r) })
+		func(ctx context.Context) ([]store.Entry, error) { return s.scanIndexOnOthers(ctx, place, sh, r) })
 	return entries, err
 }
 
-// scanElsewhere scans the partitions of a share on other nodes than its own. It fails
+// scanIndexOnOthers scans the partitions of a share on other nodes than its own. It fails
 // unless it covers all of them.
-func (s *Store) scanElsewhere(ctx context.Context, place *placement, sh *share, r store.IndexRange) ([]store.Entry, error) {
+func (s *Store) scanIndexOnOthers(ctx context.Context, place *placement, sh *share, r store.IndexRange) ([]store.Entry, error) {
 	others := s.cover(ctx, place, sh.wanted, map[p2p.NodeID]bool{sh.node: true})
 	covered := make([]bool, len(sh.wanted))
 	group, ctx := errgroup.WithContext(ctx)

@@ -24,7 +24,7 @@ type PartitionStatus struct {
 	Stored     bool         // this node is to store a copy
 	CaughtUp   bool         // and serves reads from it
 	Incomplete bool         // this copy has never been complete
-	Hint       bool         // kept for the owners, as a stand-in
+	Hint       bool         // kept for the owners, as a hint
 	Moved      bool         // others own it now; kept until every owner has proved its own copy
 	Writes     uint64       // dots applied
 	Rows       int          // stored here, including invisible ones
@@ -39,8 +39,8 @@ type PartitionStatus struct {
 type Totals struct {
 	LogEntries int64 // writes that some owner may still lack
 	Marks      int64 // rows with recorded removals
-	Hints      int64 // partitions kept as a stand-in
-	HintBytes  int64 // of the writes accepted as a stand-in
+	Hints      int64 // partitions kept as hints
+	HintBytes  int64 // of the writes accepted as hints
 	Moved      int64 // partitions that others own now and that are not dropped yet
 	MovedBytes int64 // of their rows
 }
@@ -69,7 +69,7 @@ func (s *Store) Totals() (t Totals) {
 	return t
 }
 
-// Hinted reports whether this node stores a partition for its owners, as a stand-in.
+// Hinted reports whether this node stores a partition for its owners, as a hint.
 func (s *Store) Hinted(p store.Partition) bool {
 	return !s.stores(p) && s.partitions[p].record().hinted > 0
 }

@@ -16,7 +16,7 @@ func consumeKey(b []byte) (store.Key, []byte, error) { return new(keyList).consu
 // keyList encodes or decodes keys one after another. The zero keyList takes each by itself, as
 // most messages have them.
 //
-// The logs and letters pack their lists: the keys of a write are mostly one post in many homes, or many posts
+// The logs and messages pack their lists: the keys of a write are mostly one post in many homes, or many posts
 // in one. In place of its length, a packed key has packedMark plus the number of bytes with which
 // its sort begins like the one before; then the number with which it ends like that; then the
 // length and the bytes of what lies between.

@@ -224,7 +224,7 @@ func TestAnyNodeTakesAWriteWhoseOwnersAreAllAway(t *testing.T) {
 
 // TestAStandInMakesUpForOwnersThatAreAway checks that a write gets two durable copies
 // although only one owner is reachable.
-func TestAStandInMakesUpForOwnersThatAreAway(t *testing.T) {
+func TestAHintHolderMakesUpForOwnersThatAreAway(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()
 		c.crash(owners[1])
@@ -506,7 +506,7 @@ func TestRowsAreCountedWhereTheyLie(t *testing.T) {
 
 // TestAStandInDoesNotRemoveForASessionWhatItSeesAnOldStateOf, since the session's own
 // newer write would remain.
-func TestAStandInDoesNotRemoveForASessionWhatItSeesAnOldStateOf(t *testing.T) {
+func TestAHintHolderDoesNotRemoveForASessionWhatItSeesAnOldStateOf(t *testing.T) {
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, others := c.away()
 		c.net.Partition(others, owners)

@@ -87,8 +87,8 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 	if err := s.meetAll(ctx, request.Needs); err != nil {
 		return found{}, err
 	}
-	lend(s.lender, shelfOfKey, ks...)
-	lend(s.lender, shelfOfRange, rs...)
+	track(s.tracker, groupOfKey, ks...)
+	track(s.tracker, groupOfRange, rs...)
 	if len(rs) > 0 {
 		reply.Counts, err = s.countLocal(rs)
 	} else {

@@ -14,26 +14,26 @@ import (
 // GetMany implements store.Rows.
 func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
 	return many[store.Key, crdt.Row]{
-		s: s, op: OpRead, shelf: shelfOfKey, local: s.getLocal, at: s.getAt, there: s.getThere,
+		s: s, op: OpRead, rowGroup: groupOfKey, local: s.getLocal, at: s.getAt, there: s.getThere,
 	}.run(ctx, ks)
 }
 
 // CountMany implements store.Rows.
 func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
 	return many[store.Range, int]{
-		s: s, op: OpScan, shelf: shelfOfRange, local: s.countLocal, at: s.countAt, there: s.countThere,
+		s: s, op: OpScan, rowGroup: groupOfRange, local: s.countLocal, at: s.countAt, there: s.countThere,
 	}.run(ctx, rs)
 }
 
 // many is a batch of reads from any partitions. Q is the type of a query, A that of its
 // answer.
 type many[Q, A any] struct {
-	s     *Store
-	op    Op
-	shelf func(Q) shelf
-	local func([]Q) ([]A, error)                                      // from this node's rows
-	at    func(context.Context, store.Partition, []Q) ([]A, error)    // of one partition, at one owner after another
-	there func(context.Context, p2p.NodeID, lookup, []Q) ([]A, error) // of any partitions, at a peer that serves them all
+	s        *Store
+	op       Op
+	rowGroup func(Q) rowGroup
+	local    func([]Q) ([]A, error)                                      // from this node's rows
+	at       func(context.Context, store.Partition, []Q) ([]A, error)    // of one partition, at one owner after another
+	there    func(context.Context, p2p.NodeID, lookup, []Q) ([]A, error) // of any partitions, at a peer that serves them all
 }
 
 // bundle is queries that are read together: those that a node is asked or, if node is "", those
@@ -58,7 +58,7 @@ func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
 
 // here reads from this node's rows, and reports whether these were current before and after.
 func (m many[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
-	stale := func(q Q) bool { return !m.s.Current(ctx, m.shelf(q).slot()) }
+	stale := func(q Q) bool { return !m.s.Current(ctx, m.rowGroup(q).slot()) }
 	if slices.ContainsFunc(qs, stale) {
 		return nil, false, nil
 	}
@@ -91,10 +91,10 @@ func (m many[Q, A]) bundles(ctx context.Context, qs []Q, failed []p2p.NodeID) (a
 	reader := m.s.readers(ctx, m.op, failed)
 	byPartition := map[store.Partition]*bundle[Q]{}
 	for i, q := range qs {
-		p := m.s.partitionOf(m.shelf(q).slot())
+		p := m.s.partitionOf(m.rowGroup(q).slot())
 		b := byPartition[p]
 		if b == nil {
-			node := reader(m.shelf(q).slot())
+			node := reader(m.rowGroup(q).slot())
 			at := slices.IndexFunc(all, func(b *bundle[Q]) bool { return node != "" && b.node == node })
 			if at < 0 {
 				at, all = len(all), append(all, &bundle[Q]{node: node})
@@ -123,8 +123,8 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 		switch {
 		case !s.serves(p):
 			fit := func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) }
-			if lender := s.lenderOf(r, p); slices.Contains(order, lender) && fit(lender) {
-				return lender
+			if source := s.sourceFor(r, p); slices.Contains(order, source) && fit(source) {
+				return source
 			}
 			return place.firstOwner(p, order, fit)
 		case s.Current(ctx, slot) && !slices.Contains(failed, s.cfg.Self):
@@ -137,7 +137,7 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 
 // read answers a bundle. If its node fails or is slow, the queries are bundled anew without it.
 func (m many[Q, A]) read(ctx context.Context, b *bundle[Q], failed []p2p.NodeID) (as []A, err error) {
-	elsewhere := func(ctx context.Context) ([]A, error) {
+	fallback := func(ctx context.Context) ([]A, error) {
 		return m.gather(ctx, b.queries, append(slices.Clip(failed), b.node))
 	}
 	var done bool
@@ -147,13 +147,13 @@ func (m many[Q, A]) read(ctx context.Context, b *bundle[Q], failed []p2p.NodeID)
 	case m.s.cfg.Self:
 		as, done, err = m.here(ctx, b.queries)
 	default:
-		as, done, err = hedge(ctx, m.s, m.op, func(ctx context.Context) ([]A, error) { return m.ask(ctx, b) }, elsewhere)
+		as, done, err = hedge(ctx, m.s, m.op, func(ctx context.Context) ([]A, error) { return m.ask(ctx, b) }, fallback)
 		done = done || !passOver(err)
 	}
 	if done {
 		return as, err
 	}
-	return elsewhere(ctx)
+	return fallback(ctx)
 }
 
 // ask sends a bundle to its peer.
@@ -168,7 +168,7 @@ func (m many[Q, A]) ask(ctx context.Context, b *bundle[Q]) (as []A, err error) {
 	}
 	as, err = m.there(ctx, b.node, request, b.queries)
 	if err == nil {
-		readAt(ctx, m.s, b.node, m.shelf, b.queries...)
+		readAt(ctx, m.s, b.node, m.rowGroup, b.queries...)
 	}
 	if errors.Is(err, errNotServing) {
 		for _, p := range b.partitions {

@@ -36,7 +36,7 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	}
 	m.fetchedBytes = counter("fetched_bytes_total", "Bytes of rows and dots that anti-entropy brought here.")
 	m.snapshots = counter("snapshots_total", "Snapshots begun because what was missing here is no longer logged elsewhere.")
-	m.hints = counter("hints_total", "Writes taken as a stand-in because no owner could be reached.")
+	m.hints = counter("hints_total", "Writes taken as hints because no owner could be reached.")
 	m.dropped = counter("dropped_copies_total", "Copies of partitions dropped after every owner had proved to have them.")
 	m.incarnations = counter("incarnations_total", "New incarnations of this node, because its disk was not proved to be the newest.")
 	m.shunned = counter("shunned_messages_total", "Messages left unread because their sender sent too many malformed ones.")

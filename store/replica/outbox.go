@@ -26,18 +26,18 @@ type delivery struct {
 	topic  *ownerSet
 	batch  batch
 	size   int  // bytes: estimated while open, then those of message
-	forAll bool // a write in it is not thrifty
+	forAll bool // a write in it waits for more than one peer
 
 	message []byte        // nil while open
 	sent    time.Time     // when it was sealed
 	sealed  chan struct{} // closed when it is sealed
 
-	mu       sync.Mutex
-	acked    map[p2p.NodeID]bool         // who has it on disk -> whether that copy counts
-	copied   bool                        // one of these does
-	standIns map[p2p.NodeID]standInState // asked to hold it for unreachable owners
-	progress chan struct{}               // closed and replaced when copies may have changed
-	nudge    *time.Timer                 // ends the first progress; nil once that is closed
+	mu          sync.Mutex
+	acked       map[p2p.NodeID]bool        // who has it on disk -> whether that copy counts
+	copied      bool                       // one of these does
+	hintHolders map[p2p.NodeID]holderState // asked to hold it for unreachable owners
+	progress    chan struct{}              // closed and replaced when copies may have changed
+	nudge       *time.Timer                // ends the first progress; nil once that is closed
 }
 
 // nudgeAfter is how long writes wait for their copies without a timer of their own, and without
@@ -70,7 +70,7 @@ func (d *delivery) recheck() {
 
 // copies returns how many durable copies there are, including this node's, and how many
 // are possible with the reachable nodes. It does not count nodes that are coming to own
-// the data or have not caught up. Stand-ins count unless ownersOnly is set.
+// the data or have not caught up. Hint holders count unless ownersOnly is set.
 func (d *delivery) copies(alive func(p2p.NodeID) bool, ownersOnly bool) (have, possible int, progress <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -85,7 +85,7 @@ func (d *delivery) copies(alive func(p2p.NodeID) bool, ownersOnly bool) (have, p
 			possible++
 		}
 	}
-	for peer, state := range d.standIns {
+	for peer, state := range d.hintHolders {
 		switch {
 		case ownersOnly:
 		case state == keeps:
@@ -185,7 +185,7 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 		o.order = append(o.order, d)
 	}
 	d.batch.deltas = append(d.batch.deltas, l.delta)
-	d.forAll = d.forAll || !l.thrifty
+	d.forAll = d.forAll || !l.needsOnePeer
 	d.size += size
 	o.bytes += size
 	return d, isNew

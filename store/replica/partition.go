@@ -50,7 +50,7 @@ type partition struct {
 	// fetching is held while fetching from a peer, so that nothing is transferred twice.
 	fetching sync.Mutex
 
-	loan loan
+	subscription subscription
 }
 
 // tally counts what is stored of a partition.

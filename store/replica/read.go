@@ -141,7 +141,7 @@ func (s *Store) see(ctx context.Context, p store.Partition, needs *causal.Vector
 	if s.sees(p, needs) {
 		return nil
 	}
-	s.beckon(p)
+	s.requestFlush(p)
 	deadline := time.NewTimer(seeWait)
 	defer deadline.Stop()
 	for {

@@ -26,7 +26,7 @@ type record struct {
 	// dropping reports whether this copy was dropped, although some of its entries are
 	// still in the engine.
 	dropping bool
-	// hinted counts the bytes of writes accepted as a stand-in.
+	// hinted counts the bytes of writes accepted as hints.
 	hinted   int64
 	snapshot *snapshotProgress
 }

@@ -35,7 +35,7 @@ func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([
 	}
 	d := demandOf(ctx, p)
 	return job[[]crdt.Row]{
-		s: s, op: OpRead, partition: p, modest: d.none(),
+		s: s, op: OpRead, partition: p, preferLocal: d.none(),
 		local: func(ctx context.Context) (rows []crdt.Row, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				rows, err = s.getLocal(ks)
@@ -59,7 +59,7 @@ func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 	}
 	d := demandOf(ctx, p)
 	return job[[]store.Entry]{
-		s: s, op: OpScan, partition: p, modest: d.none(),
+		s: s, op: OpScan, partition: p, preferLocal: d.none(),
 		local: func(ctx context.Context) (out []store.Entry, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				out, err = s.scanLocal(r)
@@ -86,7 +86,7 @@ func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
 func (s *Store) countAt(ctx context.Context, p store.Partition, rs []store.Range) ([]int, error) {
 	d := demandOf(ctx, p)
 	return job[[]int]{
-		s: s, op: OpScan, partition: p, modest: d.none(),
+		s: s, op: OpScan, partition: p, preferLocal: d.none(),
 		local: func(ctx context.Context) (counts []int, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				counts, err = s.countLocal(rs)

@@ -29,11 +29,11 @@ type Outcome int
 
 // The outcomes of calls.
 const (
-	Answered    Outcome = iota // it served the request, possibly with "not found"
-	Abandoned                  // the caller stopped waiting: the call takes at least as long
-	Refused                    // it is reachable but overloaded, out of space, stopping or failing
-	Unreachable                // no connection or no answer
-	NoVerdict                  // it does not serve this partition now, which tells nothing about others
+	Answered     Outcome = iota // it served the request, possibly with "not found"
+	Abandoned                   // the caller stopped waiting: the call takes at least as long
+	Refused                     // it is reachable but overloaded, out of space, stopping or failing
+	Unreachable                 // no connection or no answer
+	Inconclusive                // it does not serve this partition now, which tells nothing about others
 )
 
 // Candidate is a node that can be asked.

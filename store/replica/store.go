@@ -84,7 +84,7 @@ type nothing struct{}
 func (nothing) Ready(*ring.Ring) bool            { return true }
 func (nothing) HandedOver(*ring.Ring, bool) bool { return true }
 
-// Store is a node's part of the replicated store. It implements store.Rows, store.Loans and
+// Store is a node's part of the replicated store. It implements store.Rows, store.Subscriptions and
 // store.ChangeLog and is safe for concurrent use.
 type Store struct {
 	cfg     Config
@@ -128,8 +128,8 @@ type Store struct {
 	guard      guard
 	seldom     rate.Sometimes // limits warnings about peers that run a later build
 	refusals   refusals
-	lender     *lender
-	borrower   *borrower
+	tracker    *tracker
+	subscriber *subscriber
 
 	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
 	lastLocal   atomic.Int64 // time from the start to the last client write coordinated here
@@ -155,7 +155,7 @@ func Open(cfg Config) (*Store, error) {
 		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
 		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})}, done: workerpool.New(),
-		lender: newLender(), borrower: newBorrower(),
+		tracker: newTracker(), subscriber: newSubscriber(),
 	}
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -223,7 +223,7 @@ func (s *Store) register() {
 	t := s.cfg.Transport
 	t.Handle(protoRing, s.guarded(s.handleRing))
 	t.Handle(protoAck, s.guarded(s.afterJoin(s.handleAck)))
-	t.Handle(protoLetter, s.guarded(s.afterJoin(s.handleLetter)))
+	t.Handle(protoMessage, s.guarded(s.afterJoin(s.handleMessage)))
 	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
 	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
 	handle(s, protoSync, s.handleSync)
@@ -234,7 +234,7 @@ func (s *Store) register() {
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
-	handle(s, protoRecall, unlessDraining(s, s.handleRecall))
+	handle(s, protoInvalidations, unlessDraining(s, s.handleInvalidations))
 	for version := range Wire {
 		handle(s, writeProtocol(version+1), unlessDraining(s, s.handleWrite))
 	}

@@ -71,7 +71,7 @@ func runStorm(t *testing.T, seed uint64) {
 		for step := range 200 {
 			s.act(step)
 		}
-		s.calm()
+		s.idle()
 		s.verify()
 	})
 }
@@ -89,8 +89,8 @@ func (s *storm) startDown() {
 // disks exhausts it.
 const safe = 1 << 20
 
-// calm ends all faults and waits until the cluster has settled.
-func (s *storm) calm() {
+// idle ends all faults and waits until the cluster has settled.
+func (s *storm) idle() {
 	s.t.Helper()
 	s.net.Heal()
 	s.startDown()
@@ -148,7 +148,7 @@ func (s *storm) act(step int) {
 	case roll < 61:
 		s.forgetSome(n)
 	case roll < 63:
-		s.calm()
+		s.idle()
 	case roll < 100:
 		s.edit(n)
 	case roll < 130 && len(s.facts) > 0:

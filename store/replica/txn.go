@@ -243,11 +243,11 @@ func (t *txn) coordinate(l *localWrite) (delta, error) {
 	}
 	for i, r := range t.named {
 		m := &w.Mutations[i]
-		if unseen := l.blind || !r.row.Exists(); l.standIn && unseen && (m.Op != store.Put || m.If == store.IfExists) {
+		if unseen := l.blind || !r.row.Exists(); l.asHint && unseen && (m.Op != store.Put || m.If == store.IfExists) {
 			return delta{}, store.ErrUnavailable // the owners may have the row, or a newer one
 		}
 		if m.If == store.IfAbsent && r.row.Exists() {
-			return standing(p, t.named), store.ErrExists
+			return emptyDelta(p, t.named), store.ErrExists
 		}
 		if m.If == store.IfExists && !r.row.Exists() {
 			return delta{}, store.ErrNotFound
@@ -256,7 +256,7 @@ func (t *txn) coordinate(l *localWrite) (delta, error) {
 	d := delta{partition: p, dot: t.nextDot(p), time: t.s.clock.Now()}
 	changed := d.change(t.named, w.Mutations)
 	if len(changed) == 0 {
-		return standing(p, t.named), nil
+		return emptyDelta(p, t.named), nil
 	}
 	t.clock = d.time
 	if !t.context(p).Contains(d.dot) {
@@ -265,9 +265,9 @@ func (t *txn) coordinate(l *localWrite) (delta, error) {
 	return d, nil
 }
 
-// standing returns the delta without rows of a write that changes nothing. Its dot is
+// emptyDelta returns the delta without rows of a write that changes nothing. Its dot is
 // that of the newest birth among the rows, or zero if none exists.
-func standing(p store.Partition, rows []*staged) delta {
+func emptyDelta(p store.Partition, rows []*staged) delta {
 	var newest crdt.Birth
 	for _, r := range rows {
 		if birth, ok := r.row.Last(); ok && birth.Time >= newest.Time {

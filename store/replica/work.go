@@ -9,14 +9,14 @@ import (
 
 // localWrite is a client's write that this node coordinates.
 type localWrite struct {
-	partition store.Partition
-	write     store.Write
-	revival   *revival // of rows of a backup, instead of write
-	bytes     int64
-	thrifty   bool          // it waits for one other copy at most
-	standIn   bool          // this node does not own the partition
-	blind     bool          // and lacks writes of the client's session
-	done      chan struct{} // closed when the fields below are final
+	partition    store.Partition
+	write        store.Write
+	revival      *revival // of rows of a backup, instead of write
+	bytes        int64
+	needsOnePeer bool          // it waits for one other copy at most
+	asHint       bool          // this node does not own the partition
+	blind        bool          // and lacks writes of the client's session
+	done         chan struct{} // closed when the fields below are final
 
 	delta    delta
 	delivery *delivery
@@ -35,7 +35,7 @@ func (w *localWrite) add(t *txn) error {
 	case errors.Is(w.err, store.ErrExists), errors.Is(w.err, store.ErrNotFound),
 		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, errNotServing):
 		return nil
-	case w.err == nil && w.standIn:
+	case w.err == nil && w.asHint:
 		t.record(w.partition).hinted += w.bytes
 	}
 	return w.err
@@ -45,7 +45,7 @@ func (w *localWrite) add(t *txn) error {
 // while the write was queued, and with it the rows on which its conditions depend.
 func (w *localWrite) change(t *txn) (delta, error) {
 	switch {
-	case !w.standIn && !t.s.serves(w.partition):
+	case !w.asHint && !t.s.serves(w.partition):
 		return delta{}, errNotServing
 	case t.peek(w.partition).dropping:
 		return delta{}, store.ErrUnavailable

@@ -48,9 +48,9 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	if s.anyOwner(p) {
 		receipt, err = job[store.Receipt]{
 			s: s, op: OpWrite, partition: p, order: order,
-			serial:   w.Serial,
-			modest:   !w.Serial && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
-			unjudged: durability != store.Default, // the time until there are enough copies says little about the coordinator
+			serial:      w.Serial,
+			preferLocal: !w.Serial && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
+			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
 			local: func(ctx context.Context) (store.Receipt, error) {
 				return s.writeHere(ctx, p, w, size, d, durability)
 			},
@@ -60,7 +60,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		}.run(ctx)
 	}
 	if errors.Is(err, errAllAway) && !s.placement.Load().own[p] && !s.leaving.begun() && !s.cfg.Edge {
-		receipt, err = s.standIn(ctx, p, w, size, d, durability)
+		receipt, err = s.asHint(ctx, p, w, size, d, durability)
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		request.Record(receipt)
@@ -134,7 +134,7 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	}
 	s.lastLocal.Store(int64(time.Since(s.started)))
 	local, wanted := newLocalWrite(p, w, size), s.wantedCopies(durability)
-	local.thrifty = wanted <= 2
+	local.needsOnePeer = wanted <= 2
 	if err := s.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}

@@ -63,7 +63,7 @@ func TestPeople(t *testing.T) {
 		"names and hashtags are completed":                              completion,
 		"a friend request is accepted where it is announced":            friends,
 		"looking at notifications reads them":                           reading,
-		"blocked and muted accounts are listed":                         barred,
+		"blocked and muted accounts are listed":                         blocked,
 		"pictures from other websites need consent":                     pictures,
 		"a refused value is explained at its field":                     refusals,
 		"settings change the password, export and delete the account":   settings,
@@ -611,7 +611,7 @@ func reading(t *testing.T, s *stage) {
 	p.until(`document.querySelector('#nav .badge').hidden && !document.title.includes('(')`)
 }
 
-func barred(t *testing.T, s *stage) {
+func blocked(t *testing.T, s *stage) {
 	a, b := s.join(t, "quiet"), s.join(t, "noisy")
 	for _, c := range []struct{ relation, hash, undo string }{{"mutes", "#/muted", "Unmute"}, {"blocks", "#/blocked", "Unblock"}} {
 		a.call("PUT", "/v1/users/"+a.id+"/"+c.relation+"/"+b.id, nil)

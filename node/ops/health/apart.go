@@ -15,7 +15,7 @@ import (
 const mend = "check the network between their --p2p and --gossip addresses (TCP, and UDP for gossip), and that --advertise names a host the others reach"
 
 // apart returns findings for nodes that answer here but cannot reach each other.
-func (s Sight) apart() (found []client.Finding) {
+func (s Reports) apart() (found []client.Finding) {
 	if sides := s.sides(); len(sides) > 1 {
 		var names []string
 		for _, side := range sides {
@@ -38,14 +38,14 @@ func (s Sight) apart() (found []client.Finding) {
 }
 
 // misses reports whether one node cannot reach another, although both answer here.
-func (s Sight) misses(from, to View) bool {
+func (s Reports) misses(from, to View) bool {
 	return from.Err == nil && to.Err == nil && slices.ContainsFunc(from.Sees, func(c Contact) bool {
 		return c.ID == to.Member.ID && (!c.Alive || !c.Reachable)
 	})
 }
 
 // Apart reports whether the link between two nodes is broken in at least one direction.
-func (s Sight) Apart(a, b string) bool {
+func (s Reports) Apart(a, b string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return v.Member.ID == a && slices.ContainsFunc(s.Nodes, func(w View) bool {
 			return w.Member.ID == b && (s.misses(v, w) || s.misses(w, v))
@@ -54,7 +54,7 @@ func (s Sight) Apart(a, b string) bool {
 }
 
 // parted describes the broken link between two nodes, and returns "" if there is none.
-func (s Sight) parted(a, b View) string {
+func (s Reports) parted(a, b View) string {
 	switch there, back := s.misses(a, b), s.misses(b, a); {
 	case there && back:
 		return fmt.Sprintf("nodes %s and %s do not reach one another", short(a), short(b))
@@ -67,7 +67,7 @@ func (s Sight) parted(a, b View) string {
 }
 
 // sides groups the members that answer here into connected components.
-func (s Sight) sides() (sides [][]string) {
+func (s Reports) sides() (sides [][]string) {
 	var left []View
 	for _, v := range s.Nodes {
 		if v.Err == nil && Counts(v.Member) && !s.foreign(v) {
@@ -97,7 +97,7 @@ func (s Sight) sides() (sides [][]string) {
 
 // takenForDown returns the complaints of nodes about others that answer here but that
 // they cannot reach.
-func (s Sight) takenForDown(by, of []View) (out []string) {
+func (s Reports) takenForDown(by, of []View) (out []string) {
 	for _, v := range by {
 		for _, p := range v.Health.Problems {
 			for _, o := range of {

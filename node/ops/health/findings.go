@@ -12,7 +12,7 @@ import (
 
 // foreigners finds nodes that have the same secret but created or joined another cluster.
 // --join does not move them to this one. The smaller of two clusters is the mistake.
-func (s Sight) foreigners() (found []client.Finding) {
+func (s Reports) foreigners() (found []client.Finding) {
 	here := 0
 	others := map[string][]View{}
 	for _, v := range s.Nodes {
@@ -43,7 +43,7 @@ func (s Sight) foreigners() (found []client.Finding) {
 }
 
 // address returns the address at which others join the asked node.
-func (s Sight) address() string {
+func (s Reports) address() string {
 	for _, v := range s.Nodes {
 		if v.Member.Self && v.Member.Gossip != "" {
 			return v.Member.Gossip
@@ -53,7 +53,7 @@ func (s Sight) address() string {
 }
 
 // divided finds nodes with different views of the ring.
-func (s Sight) divided() []client.Finding {
+func (s Reports) divided() []client.Finding {
 	sides := map[string][]string{}
 	for _, v := range s.Nodes {
 		if v.Err == nil && v.Digest != "" && !s.foreign(v) {
@@ -76,7 +76,7 @@ func (s Sight) divided() []client.Finding {
 
 // complaints returns the problems that nodes report themselves, each once, with all nodes
 // that report it.
-func (s Sight) complaints() (found []client.Finding) {
+func (s Reports) complaints() (found []client.Finding) {
 	by := map[client.HealthProblem][]string{}
 	var first []client.HealthProblem
 	for _, v := range s.Nodes {
@@ -108,7 +108,7 @@ func (s Sight) complaints() (found []client.Finding) {
 }
 
 // thin finds the partitions that have fewer complete copies than they should.
-func (s Sight) thin() (found []client.Finding) {
+func (s Reports) thin() (found []client.Finding) {
 	want := min(s.Ring.Copies, s.active())
 	silent := s.silentNodes()
 	var none, few []int
@@ -138,7 +138,7 @@ func (s Sight) thin() (found []client.Finding) {
 }
 
 // whole counts the owners with a complete copy of a partition, as judged by Holds.
-func (s Sight) whole(partition int) (n int) {
+func (s Reports) whole(partition int) (n int) {
 	for _, owner := range s.Owners[partition] {
 		if s.Holds(owner, partition) {
 			n++
@@ -149,7 +149,7 @@ func (s Sight) whole(partition int) (n int) {
 
 // Holds reports whether a node has a complete copy of a partition. One that does not
 // report its copies is assumed to have one.
-func (s Sight) Holds(id string, partition int) bool {
+func (s Reports) Holds(id string, partition int) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		switch {
 		case v.Member.ID != id || s.foreign(v), v.Err != nil:
@@ -161,7 +161,7 @@ func (s Sight) Holds(id string, partition int) bool {
 
 // lackedBySilent reports whether all owners without a complete copy are nodes that do not
 // answer.
-func (s Sight) lackedBySilent(partition int, owners []string) bool {
+func (s Reports) lackedBySilent(partition int, owners []string) bool {
 	return len(owners) > 0 && !slices.ContainsFunc(owners, func(owner string) bool {
 		return !s.Holds(owner, partition) && s.answers(owner)
 	})

@@ -13,8 +13,8 @@ import (
 	"grapevine/node/client"
 )
 
-// Sight holds the reports of all nodes from about the same time.
-type Sight struct {
+// Reports holds the reports of all nodes from about the same time.
+type Reports struct {
 	Ring   client.Ring // as the asked node sees it
 	Owners [][]string  // of each partition, the first owner first, as the asked node sees them
 	Nodes  []View      // by id
@@ -70,7 +70,7 @@ const Gone = "gone"
 func Counts(m client.Member) bool { return m.RingState != Gone && m.RingState != "" }
 
 // Of returns the verdict on a cluster. Its lists are never nil.
-func Of(s Sight) client.Verdict {
+func Of(s Reports) client.Verdict {
 	v := client.Verdict{Problems: []client.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
 	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreigners(), s.apart(), s.divided(), s.complaints(), s.thin())...)
 	for i := range v.Problems {
@@ -91,7 +91,7 @@ func rank(f client.Finding) int {
 	return 1
 }
 
-func (s Sight) notes() []string {
+func (s Reports) notes() []string {
 	notes := []string{}
 	if n := s.active(); n > 0 && n < s.Ring.Copies {
 		notes = append(notes, fmt.Sprintf("%s cannot keep %d copies: start more nodes with --join to survive the loss of a disk.", Count(n, "node"), s.Ring.Copies))
@@ -104,7 +104,7 @@ func (s Sight) notes() []string {
 }
 
 // Mixed returns each build in use with its nodes, or nil if all nodes run the same one.
-func (s Sight) Mixed() []string {
+func (s Reports) Mixed() []string {
 	builds := map[string][]string{}
 	for _, v := range s.Nodes {
 		if v.Err == nil && Counts(v.Member) {
@@ -129,7 +129,7 @@ func shortID(id string) string { return id[max(0, len(id)-8):] }
 
 // Alive reports whether a node answers here, or at least one other node considers it
 // alive.
-func (s Sight) Alive(id string) bool {
+func (s Reports) Alive(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return v.Err == nil && v.Member.ID == id ||
 			slices.ContainsFunc(v.Sees, func(c Contact) bool { return c.ID == id && c.Alive })
@@ -138,23 +138,23 @@ func (s Sight) Alive(id string) bool {
 
 // IsSilent reports whether the verdict has a finding for this node because it does not
 // answer.
-func (s Sight) IsSilent(id string) bool {
+func (s Reports) IsSilent(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && s.isSilent(v) })
 }
 
-func (s Sight) isSilent(v View) bool { return v.Err != nil && Counts(v.Member) }
+func (s Reports) isSilent(v View) bool { return v.Err != nil && Counts(v.Member) }
 
-func (s Sight) answers(id string) bool {
+func (s Reports) answers(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && v.Err == nil })
 }
 
 // foreign reports whether a node that answers is a member of another cluster.
-func (s Sight) foreign(v View) bool {
+func (s Reports) foreign(v View) bool {
 	return v.Err == nil && v.Cluster != "" && s.Ring.Cluster != "" && v.Cluster != s.Ring.Cluster
 }
 
 // active counts the nodes that own data.
-func (s Sight) active() (n int) {
+func (s Reports) active() (n int) {
 	for _, m := range s.Ring.Members {
 		if m.Weight > 0 && (m.State == "active" || m.State == "leaving") {
 			n++

@@ -11,9 +11,9 @@ import (
 
 // cluster returns the sight of a healthy cluster of n nodes, with n partitions that all
 // nodes own.
-func cluster(n int) Sight {
+func cluster(n int) Reports {
 	ids := []string{"node-a", "node-b", "node-c", "node-d", "node-e"}[:n]
-	s := Sight{Ring: client.Ring{Cluster: "c", Partitions: n, Copies: 3, Digest: "d"}}
+	s := Reports{Ring: client.Ring{Cluster: "c", Partitions: n, Copies: 3, Digest: "d"}}
 	for _, id := range ids {
 		s.Ring.Members = append(s.Ring.Members, client.RingMember{ID: id, State: "active", Weight: 100})
 		s.Owners = append(s.Owners, ids)
@@ -34,12 +34,12 @@ func cluster(n int) Sight {
 }
 
 // silence makes a node answer nobody, so that the others consider it down.
-func (s Sight) silence(node int) {
+func (s Reports) silence(node int) {
 	s.Nodes[node] = View{Member: s.Nodes[node].Member, Err: errors.New("refused")}
 	s.bury(node)
 }
 
-func (s Sight) bury(node int) {
+func (s Reports) bury(node int) {
 	for _, v := range s.Nodes {
 		for i := range v.Sees {
 			if v.Sees[i].ID == s.Nodes[node].Member.ID {
@@ -84,16 +84,16 @@ func TestAMixOfBuildsIsNoFaultButToldOf(t *testing.T) {
 func TestWhatIsNotWellIsFound(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		harm func(*Sight)
+		harm func(*Reports)
 		want []string
 	}{
-		"a node is down": {func(s *Sight) {
+		"a node is down": {func(s *Reports) {
 			s.silence(2)
 		}, []string{"node-c is down or cut off"}},
-		"an API does not answer here": {func(s *Sight) {
+		"an API does not answer here": {func(s *Reports) {
 			s.Nodes[2] = View{Member: s.Nodes[2].Member, Err: errors.New("its API does not answer here")}
 		}, []string{"node-c is alive, but its API does not answer here"}},
-		"two nodes are cut off from each other": {func(s *Sight) {
+		"two nodes are cut off from each other": {func(s *Reports) {
 			s.Nodes[0].Sees[0].Reachable = false
 			s.Nodes[1].Sees[0].Alive = false
 			for i, other := range []string{"node-b", "node-a"} {
@@ -101,30 +101,30 @@ func TestWhatIsNotWellIsFound(t *testing.T) {
 				s.Nodes[i].Health.Problems = []client.HealthProblem{{What: Down(other, "its copies are missing"), Do: "start it"}}
 			}
 		}, []string{"nodes node-a and node-b do not reach one another"}},
-		"a link works one way": {func(s *Sight) { s.Nodes[1].Sees[0].Reachable = false },
+		"a link works one way": {func(s *Reports) { s.Nodes[1].Sees[0].Reachable = false },
 			[]string{"node node-b does not reach node node-a, which reaches it"}},
-		"a node is cut off from the others": {func(s *Sight) {
+		"a node is cut off from the others": {func(s *Reports) {
 			s.Nodes[2].Sees[0].Alive, s.Nodes[2].Sees[1].Alive = false, false
 			s.bury(2)
 		}, []string{"the nodes fall apart into sides that do not reach one another: node-a node-b | node-c"}},
-		"the ring is seen differently": {func(s *Sight) { s.Nodes[1].Digest = "e" },
+		"the ring is seen differently": {func(s *Reports) { s.Nodes[1].Digest = "e" },
 			[]string{"disagree on who is in the ring: node-a node-c | node-b"}},
-		"a node of another cluster is in contact": {func(s *Sight) {
+		"a node of another cluster is in contact": {func(s *Reports) {
 			v := View{Member: client.Member{ID: "node-d", HTTP: "d:7400", Alive: true, Reachable: true}, Cluster: "e", Digest: "e"}
 			v.Health.Status = client.HealthOK
 			v.Whole = []bool{true}
 			s.Nodes = append(s.Nodes, v)
 			s.Nodes[0].Whole[0] = false // a copy in another cluster does not count
 		}, []string{"node-d is in contact, but is a member of another cluster, e", "1 partition with fewer than 3 whole copies: 0"}},
-		"a node complains": {func(s *Sight) {
+		"a node complains": {func(s *Reports) {
 			s.Nodes[1].Health.Status = client.HealthDegraded
 			s.Nodes[1].Health.Problems = []client.HealthProblem{{What: "disk is full", Do: "free some"}}
 		}, []string{"node-b: disk is full"}},
-		"a node is unwell and does not say why": {func(s *Sight) { s.Nodes[1].Health.Status = client.HealthFailing },
+		"a node is unwell and does not say why": {func(s *Reports) { s.Nodes[1].Health.Status = client.HealthFailing },
 			[]string{"node-b calls itself failing"}},
-		"an owner is catching up": {func(s *Sight) { s.Nodes[0].Whole[1] = false },
+		"an owner is catching up": {func(s *Reports) { s.Nodes[0].Whole[1] = false },
 			[]string{"1 partition with fewer than 3 whole copies: 1"}},
-		"nobody has a partition": {func(s *Sight) {
+		"nobody has a partition": {func(s *Reports) {
 			for i := range s.Nodes {
 				s.Nodes[i].Whole[1] = false
 			}
@@ -306,30 +306,30 @@ func TestWhatSeveralNodesFindIsSaidOnce(t *testing.T) {
 
 func TestTheNextNodeIsSafeToRestartWhenEveryNodeSaysSo(t *testing.T) {
 	t.Parallel()
-	for want, harm := range map[string]func(*Sight){
-		"node node-x is down": func(s *Sight) {
+	for want, harm := range map[string]func(*Reports){
+		"node node-x is down": func(s *Reports) {
 			for i := range 2 { // two that say the same are one reason
 				s.Nodes[i].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-x is down"}}
 			}
 		},
-		"node node-c is down": func(s *Sight) { // found here and by node-a: one reason
+		"node node-c is down": func(s *Reports) { // found here and by node-a: one reason
 			s.silence(2)
 			s.Nodes[0].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-c is down"}}
 		},
-		"node node-a does not reach node node-c": func(s *Sight) { // node-c answers here
+		"node node-a does not reach node node-c": func(s *Reports) { // node-c answers here
 			s.Nodes[0].Sees[1].Alive = false
 			s.Nodes[0].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-c is down"}}
 		},
-		"node node-b is not ready: catching up": func(s *Sight) {
+		"node node-b is not ready: catching up": func(s *Reports) {
 			s.Nodes[1].Health.Readiness = client.Readiness{Reason: "catching up", WhyNot: []string{"catching up"}}
 		},
-		"node node-d is a member of another cluster": func(s *Sight) {
+		"node node-d is a member of another cluster": func(s *Reports) {
 			s.Nodes = append(s.Nodes, View{Member: client.Member{ID: "node-d", Alive: true}, Cluster: "e"})
 		},
-		"the asked node has not reached its cluster": func(s *Sight) {
-			*s = Sight{Nodes: []View{{Member: client.Member{ID: "node-a", Alive: true}, Health: client.Health{Status: client.HealthDegraded}}}}
+		"the asked node has not reached its cluster": func(s *Reports) {
+			*s = Reports{Nodes: []View{{Member: client.Member{ID: "node-a", Alive: true}, Health: client.Health{Status: client.HealthDegraded}}}}
 		},
-		"node node-c does not answer": func(s *Sight) { s.Nodes[2] = View{Member: s.Nodes[2].Member, Err: errors.New("refused")} },
+		"node node-c does not answer": func(s *Reports) { s.Nodes[2] = View{Member: s.Nodes[2].Member, Err: errors.New("refused")} },
 	} {
 		s := cluster(3)
 		harm(&s)

@@ -59,7 +59,7 @@ func (n Names) replace(text string, places map[string]string) string {
 }
 
 // call puts names into a verdict.
-func (s Sight) call(v *client.Verdict) {
+func (s Reports) call(v *client.Verdict) {
 	members := make([]client.Member, len(s.Nodes))
 	for i, n := range s.Nodes {
 		members[i] = n.Member

@@ -8,7 +8,7 @@ import (
 )
 
 // underWay returns the background work of the nodes, such as transfers.
-func (s Sight) underWay() []string {
+func (s Reports) underWay() []string {
 	out := []string{}
 	for _, v := range s.Nodes {
 		if v.Err == nil {
@@ -51,7 +51,7 @@ func (v View) underWay() (out []string) {
 
 // unstable reports for which nodes logs and delete markers are kept. It names only nodes
 // that are down, since the others confirm within seconds.
-func (s Sight) unstable() (out []string) {
+func (s Reports) unstable() (out []string) {
 	var log, marks int64
 	dead := map[string]bool{}
 	for _, v := range s.Nodes {
@@ -71,7 +71,7 @@ func (s Sight) unstable() (out []string) {
 }
 
 // unspared returns the reasons why no node may be restarted now; none if one may.
-func (s Sight) unspared() []string {
+func (s Reports) unspared() []string {
 	why := map[string]bool{}
 	if s.Ring.Partitions == 0 {
 		why["the asked node has not reached its cluster"] = true
@@ -99,7 +99,7 @@ func (s Sight) unspared() []string {
 
 // missed corrects a reason for which node by holds back the next restart: if the node that
 // by takes to be down answers here, the reason is that by does not reach it.
-func (s Sight) missed(by View, reason string) string {
+func (s Reports) missed(by View, reason string) string {
 	for _, v := range s.Nodes {
 		if reason == "node "+short(v)+" is down" && s.misses(by, v) {
 			return "node " + short(by) + " does not reach node " + short(v)

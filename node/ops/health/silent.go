@@ -13,7 +13,7 @@ import (
 
 // silent finds the nodes that do not answer. If they are the greater part, the asked node
 // suspects itself; if they are half of all, nobody can know which half is cut off.
-func (s Sight) silent() []client.Finding {
+func (s Reports) silent() []client.Finding {
 	members := 0
 	var asked *View
 	for i, v := range s.Nodes {
@@ -51,7 +51,7 @@ func (s Sight) silent() []client.Finding {
 
 // moved returns what to do about nodes that the asked one has not met since it started:
 // all may run, and not know one another's new addresses.
-func (s Sight) moved(silent []View) string {
+func (s Reports) moved(silent []View) string {
 	if !slices.ContainsFunc(silent, func(v View) bool { return v.Member.Gossip == "" }) || s.address() == "HOST:PORT" {
 		return ""
 	}
@@ -59,7 +59,7 @@ func (s Sight) moved(silent []View) string {
 }
 
 // silentNodes returns the members that do not answer.
-func (s Sight) silentNodes() (out []View) {
+func (s Reports) silentNodes() (out []View) {
 	for _, v := range s.Nodes {
 		if s.isSilent(v) {
 			out = append(out, v)
@@ -70,7 +70,7 @@ func (s Sight) silentNodes() (out []View) {
 
 // silentOnes returns a finding for all nodes that are down, and one for each that others
 // reach although it does not answer here.
-func (s Sight) silentOnes(silent []View) (found []client.Finding) {
+func (s Reports) silentOnes(silent []View) (found []client.Finding) {
 	var down []View
 	for _, v := range silent {
 		if !s.Alive(v.Member.ID) {
@@ -102,7 +102,7 @@ func (s Sight) silentOnes(silent []View) (found []client.Finding) {
 }
 
 // follows returns the consequences of the absence of nodes.
-func (s Sight) follows(silent []View) []string {
+func (s Reports) follows(silent []View) []string {
 	out := s.saidOf(silent)
 	if lost := s.lost(silent); lost != "" {
 		out = append(out, lost)
@@ -130,7 +130,7 @@ func downPrefix(short string) string { return "node " + short + " is down: " }
 
 // explained reports whether a node's complaint about another is covered by a finding: the
 // other does not answer here either, or the link between them is broken.
-func (s Sight) explained(by View, p client.HealthProblem) bool {
+func (s Reports) explained(by View, p client.HealthProblem) bool {
 	unserved := strings.HasPrefix(p.What, unservedPrefix)
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return (unserved || strings.HasPrefix(p.What, downPrefix(short(v)))) && (s.isSilent(v) || s.misses(by, v))
@@ -150,7 +150,7 @@ const unservedPrefix = "no owner of "
 
 // saidOf returns the complaints of other nodes about silent ones, with the nodes that make
 // them.
-func (s Sight) saidOf(silent []View) (out []string) {
+func (s Reports) saidOf(silent []View) (out []string) {
 	by := map[string][]string{}
 	var first []string
 	for _, v := range s.Nodes {
@@ -182,7 +182,7 @@ func (s Sight) saidOf(silent []View) (out []string) {
 }
 
 // lackedWithout returns a note on the partitions that lack the copies of silent nodes.
-func (s Sight) lackedWithout(silent []View) []string {
+func (s Reports) lackedWithout(silent []View) []string {
 	want := min(s.Ring.Copies, s.active())
 	var few []int
 	for id, owners := range s.Owners {
@@ -203,7 +203,7 @@ func (s Sight) lackedWithout(silent []View) []string {
 
 // lost returns a note on the partitions of which only silent nodes have whole copies, or
 // "" if there are none.
-func (s Sight) lost(silent []View) string {
+func (s Reports) lost(silent []View) string {
 	var none []int
 	for id := range s.Owners {
 		if s.lostTo(id, silent) {
@@ -218,7 +218,7 @@ func (s Sight) lost(silent []View) string {
 
 // lostTo reports whether no node that answers has a whole copy of a partition, and one of
 // these does not answer and may have it.
-func (s Sight) lostTo(partition int, silent []View) bool {
+func (s Reports) lostTo(partition int, silent []View) bool {
 	return s.whole(partition) == 0 && slices.ContainsFunc(silent, func(v View) bool {
 		return slices.Contains(s.Owners[partition], v.Member.ID)
 	})

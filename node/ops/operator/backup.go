@@ -127,7 +127,7 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	}
 	out := client.Restored{Rows: len(rows)}
 	// Partitions are backed up one after another, so a follow may have ended between the
-	// backup of its partition and that of its mirror row. The mirrors are derived again.
+	// backup of its partition and that of its reverse index row. The reverse index rows are derived again.
 	rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return e.Key.Family == schema.FamilyFollower })
 	out.Restored, out.Copies, err = b.Store.Restore(ctx, rows)
 	if err != nil {

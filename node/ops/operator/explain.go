@@ -108,7 +108,7 @@ func (e *explanation) sees(k store.Key) bool {
 	owner, other, _ := schema.Split(k)
 	own := !e.viewer.Anonymous() && owner == e.viewer.User
 	switch k.Family {
-	case schema.FamilyUser, schema.FamilyName, schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyBroad:
+	case schema.FamilyUser, schema.FamilyName, schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyHighFollower:
 		return true // profiles, follows and their number are public
 	case schema.FamilyCredential, schema.FamilyMerged:
 		return own
@@ -237,8 +237,8 @@ func (e *explanation) pair(first, second string) error {
 // blocks or mutes the other is private, and left open.
 func (e *explanation) home(reader string, p social.Post) {
 	rows := e.look(schema.Home(reader, p.ID), schema.Merged(reader, p.Author), schema.Following(reader, p.Author),
-		schema.Follower(p.Author, reader), schema.Broad(p.Author))
-	written, merged, follows, broad := rows[0].row.Exists(), rows[1].row.Exists(), rows[2].row.Exists(), rows[4].row.Exists()
+		schema.Follower(p.Author, reader), schema.HighFollower(p.Author))
+	written, merged, follows, highFollower := rows[0].row.Exists(), rows[1].row.Exists(), rows[2].row.Exists(), rows[4].row.Exists()
 	const (
 		shown  = "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: "
 		absent = "the home timeline does not show it: "
@@ -256,7 +256,7 @@ func (e *explanation) home(reader string, p social.Post) {
 		verdict = shown + "it was written to the home"
 	case merged:
 		verdict = shown + many
-	case broad:
+	case highFollower:
 		verdict = absent + many + ", and this home does not merge the author yet: the leader of its partition sees to that, within seconds while it runs"
 	default:
 		verdict = absent + "it was not written to the home. That takes seconds at most while the leader of the author's partition runs; of the posts made before the follow, only the newest are written"

@@ -84,22 +84,22 @@ type replicas interface {
 
 // Service answers operators about one node and, through it, about the others.
 type Service struct {
-	cfg       Config
-	links     *links
-	standings *standings
-	statuses  statuses
-	past      *history.History
-	load      atomic.Pointer[client.LoadEstimate] // nil before the first estimate
+	cfg          Config
+	links        *links
+	peerProgress *peerProgress
+	statuses     statuses
+	past         *history.History
+	load         atomic.Pointer[client.LoadEstimate] // nil before the first estimate
 }
 
 // New returns a Service, and answers those of other nodes from now on.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, standings: newStandings(cfg.Transport),
+		cfg: cfg, peerProgress: newPeerProgress(cfg.Transport),
 		links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statuses: statuses{turn: make(chan struct{}, 1)},
 	}
 	cfg.Metrics.MustRegister(nodeMetrics{s}, loadMetrics{s})
-	cfg.Transport.Handle(protoStanding, s.answerStanding)
+	cfg.Transport.Handle(protoCaughtUp, s.answerCaughtUp)
 	cfg.Transport.Handle(protoClock, s.answerClock)
 	cfg.Transport.Handle(protoHeld, s.answerHeld)
 	cfg.Transport.Handle(protoReport, s.answerReport)

@@ -62,23 +62,23 @@ func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) c
 		Node: string(s.self()), At: s.cfg.Now().UTC(), Ring: s.Ring(ctx), Owners: s.places(members),
 		Nodes: make([]client.NodeReport, 0, len(reports)),
 	}
-	sight := health.Sight{Ring: out.Ring, Owners: s.owners()}
+	all := health.Reports{Ring: out.Ring, Owners: s.owners()}
 	for _, r := range reports {
 		if wish&wantOutline != 0 {
 			r = outlineReport(r)
 		}
 		out.Nodes = append(out.Nodes, r.NodeReport)
-		sight.Nodes = append(sight.Nodes, r.view())
+		all.Nodes = append(all.Nodes, r.view())
 	}
-	out.Verdict, out.Lacking = health.Of(sight), lacking(sight, out.Owners, members)
+	out.Verdict, out.Lacking = health.Of(all), lacking(all, out.Owners, members)
 	return out
 }
 
 // lacking lists the partitions of which an owner has no whole copy.
-func lacking(sight health.Sight, owners [][]int, members []client.Member) []client.Lack {
+func lacking(reports health.Reports, owners [][]int, members []client.Member) []client.Lack {
 	out := []client.Lack{}
 	for p, nodes := range owners {
-		without := slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return sight.Holds(members[n].ID, p) })
+		without := slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return reports.Holds(members[n].ID, p) })
 		if len(without) > 0 {
 			out = append(out, client.Lack{Partition: p, Nodes: without})
 		}
@@ -159,7 +159,7 @@ func (r report) view() health.View {
 	v := health.ViewOf(r.NodeReport)
 	v.Cluster, v.Digest = r.Cluster, r.Digest
 	for p := range store.Partition(8 * len(r.Whole)) {
-		v.Whole = append(v.Whole, standing(r.Whole).has(p))
+		v.Whole = append(v.Whole, partitionSet(r.Whole).has(p))
 	}
 	return v
 }

@@ -98,13 +98,13 @@ func (s *Service) History(ctx context.Context, span string, after time.Time) cli
 		out.Nodes = append(out.Nodes, a.said)
 	}
 	if len(silent.Of) > 0 {
-		s.recall(ctx, silent, out.Nodes)
+		s.addRemembered(ctx, silent, out.Nodes)
 	}
 	return out
 }
 
-// recall adds what the others remember of nodes that do not answer.
-func (s *Service) recall(ctx context.Context, silent pastQuestion, nodes []client.NodeHistory) {
+// addRemembered adds what the others remember of nodes that do not answer.
+func (s *Service) addRemembered(ctx context.Context, silent pastQuestion, nodes []client.NodeHistory) {
 	question, _ := json.Marshal(silent) // cannot fail
 	for _, a := range askAll[[]client.NodeHistory](ctx, s, protoOthers, question) {
 		for _, past := range a.said {

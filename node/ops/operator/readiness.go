@@ -19,42 +19,42 @@ import (
 )
 
 const (
-	// protoStanding asks a node which partitions it owns and has caught up with: nothing
+	// protoCaughtUp asks a node which partitions it owns and has caught up with: nothing
 	// -> a bit for each partition.
-	protoStanding = "node/standing"
-	// standingTimeout bounds the wait for a peer. A probe waits for at most two rounds,
+	protoCaughtUp = "node/standing"
+	// caughtUpTimeout bounds the wait for a peer. A probe waits for at most two rounds,
 	// so it is answered within a second.
-	standingTimeout = 300 * time.Millisecond
-	// standingPace is the minimum time between the starts of two rounds.
-	standingPace = 100 * time.Millisecond
-	// standingPeers bounds the concurrent requests.
-	standingPeers = 16
+	caughtUpTimeout = 300 * time.Millisecond
+	// caughtUpPace is the minimum time between the starts of two rounds.
+	caughtUpPace = 100 * time.Millisecond
+	// caughtUpPeers bounds the concurrent requests.
+	caughtUpPeers = 16
 )
 
-// standing has a bit set for each partition that a node owns and has caught up
+// partitionSet has a bit set for each partition that a node owns and has caught up
 // with.
-type standing []byte
+type partitionSet []byte
 
-func (s standing) has(p store.Partition) bool {
+func (s partitionSet) has(p store.Partition) bool {
 	return int(p/8) < len(s) && s[p/8]&(1<<(p%8)) != 0
 }
 
-// standings fetches the standings of peers on demand.
-type standings struct {
+// peerProgress fetches the standings of peers on demand.
+type peerProgress struct {
 	transport p2p.Transport
 	turn      chan struct{} // a lock for the fields below
 	asked     time.Time     // when the last round began, by the monotonic clock
-	known     map[p2p.NodeID]standing
+	known     map[p2p.NodeID]partitionSet
 }
 
-func newStandings(t p2p.Transport) *standings {
-	return &standings{transport: t, turn: make(chan struct{}, 1)}
+func newPeerProgress(t p2p.Transport) *peerProgress {
+	return &peerProgress{transport: t, turn: make(chan struct{}, 1)}
 }
 
 // of returns the standings of peers, nil for those that do not answer. An answer is never
 // older than the call, so that a peer that has just failed does not count as present.
 // Concurrent callers share a round. The map must not be changed.
-func (s *standings) of(peers []p2p.NodeID) map[p2p.NodeID]standing {
+func (s *peerProgress) of(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
 	came := time.Now()
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
@@ -65,25 +65,25 @@ func (s *standings) of(peers []p2p.NodeID) map[p2p.NodeID]standing {
 	if s.asked.After(came) && !slices.ContainsFunc(peers, isNew) {
 		return s.known
 	}
-	time.Sleep(standingPace - time.Since(s.asked))
+	time.Sleep(caughtUpPace - time.Since(s.asked))
 	s.asked = time.Now()
 	s.known = s.ask(peers)
 	return s.known
 }
 
 // ask does not use a caller's context, since other callers share the answers.
-func (s *standings) ask(peers []p2p.NodeID) map[p2p.NodeID]standing {
-	ctx, cancel := context.WithTimeout(context.Background(), standingTimeout)
+func (s *peerProgress) ask(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
+	ctx, cancel := context.WithTimeout(context.Background(), caughtUpTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	out := map[p2p.NodeID]standing{}
+	out := map[p2p.NodeID]partitionSet{}
 	var all errgroup.Group
-	all.SetLimit(standingPeers)
+	all.SetLimit(caughtUpPeers)
 	for _, id := range peers {
 		all.Go(func() error {
-			var answer standing
-			if reply, err := s.transport.Call(ctx, id, protoStanding, nil); err == nil {
-				answer = append(standing{}, reply...)
+			var answer partitionSet
+			if reply, err := s.transport.Call(ctx, id, protoCaughtUp, nil); err == nil {
+				answer = append(partitionSet{}, reply...)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -95,8 +95,8 @@ func (s *standings) ask(peers []p2p.NodeID) map[p2p.NodeID]standing {
 	return out
 }
 
-// answerStanding is the handler of protoStanding.
-func (s *Service) answerStanding(context.Context, p2p.NodeID, []byte) ([]byte, error) {
+// answerCaughtUp is the handler of protoCaughtUp.
+func (s *Service) answerCaughtUp(context.Context, p2p.NodeID, []byte) ([]byte, error) {
 	if s.cfg.Draining() {
 		return nil, &p2p.RemoteError{Code: "unavailable", Message: draining}
 	}
@@ -113,10 +113,10 @@ func (s *Service) answerStanding(context.Context, p2p.NodeID, []byte) ([]byte, e
 }
 
 // whole returns the node's standing, without regard to draining and disk space.
-func (s *Service) whole() standing {
+func (s *Service) whole() partitionSet {
 	self := s.self()
 	status := s.cfg.Store.Status()
-	out := make(standing, (len(status)+7)/8)
+	out := make(partitionSet, (len(status)+7)/8)
 	for i, p := range status {
 		if p.CaughtUp && slices.Contains(p.Owners, self) {
 			out[i/8] |= 1 << (i % 8)
@@ -190,7 +190,7 @@ func (s *Service) stoodInFor() bool {
 	lacking := slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool {
 		return p.CaughtUp || !slices.Contains(p.Owners, s.self())
 	})
-	answers := s.standings.of(s.otherOwners(lacking))
+	answers := s.peerProgress.of(s.otherOwners(lacking))
 	return len(status) > 0 && !slices.ContainsFunc(lacking, func(p replica.PartitionStatus) bool {
 		return !slices.ContainsFunc(p.Owners, func(o p2p.NodeID) bool { return o != s.self() && answers[o].has(p.ID) })
 	})
@@ -214,7 +214,7 @@ func (s *Service) otherOwners(status []replica.PartitionStatus) []p2p.NodeID {
 func (s *Service) unspared(status []replica.PartitionStatus) []string {
 	self := s.self()
 	status = slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool { return !slices.Contains(p.Owners, self) })
-	answers := s.standings.of(s.otherOwners(status))
+	answers := s.peerProgress.of(s.otherOwners(status))
 	lone := 0
 	faults := map[string]bool{}
 	for _, p := range status {
@@ -238,7 +238,7 @@ func (s *Service) unspared(status []replica.PartitionStatus) []string {
 }
 
 // faultOf returns why an owner of p cannot stand in for another, or "" if it can.
-func (s *Service) faultOf(p replica.PartitionStatus, owner p2p.NodeID, answers map[p2p.NodeID]standing) string {
+func (s *Service) faultOf(p replica.PartitionStatus, owner p2p.NodeID, answers map[p2p.NodeID]partitionSet) string {
 	self := owner == s.self()
 	answer := answers[owner]
 	switch {
@@ -302,7 +302,7 @@ func (s *Service) serves(members []client.Member) map[p2p.NodeID]bool {
 		}
 		peers = append(peers, p2p.NodeID(m.ID))
 	}
-	answers := s.standings.of(peers)
+	answers := s.peerProgress.of(peers)
 	for _, m := range members {
 		if answer := answers[p2p.NodeID(m.ID)]; answer != nil && (m.Weight == 0 || answer.any()) {
 			out[p2p.NodeID(m.ID)] = true
@@ -311,6 +311,6 @@ func (s *Service) serves(members []client.Member) map[p2p.NodeID]bool {
 	return out
 }
 
-func (s standing) any() bool {
+func (s partitionSet) any() bool {
 	return slices.ContainsFunc(s, func(b byte) bool { return b != 0 })
 }

@@ -65,7 +65,7 @@ func encode(node string, batch []record) []byte {
 		Resource: otlpResource{attributes([]Attribute{
 			{"service.name", "grapevine"}, {"service.instance.id", node},
 		})},
-		ScopeSpans: []otlpScopeSpans{{Scope: otlpScope{"grapevine/node/ops/trace"}, Spans: spans}},
+		ScopeSpans: []otlpScopeSpans{{Scope: otlpScope{"grapevine/node/trace"}, Spans: spans}},
 	}}})
 	if err != nil {
 		panic(err) // structs of strings

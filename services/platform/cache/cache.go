@@ -24,8 +24,8 @@ type Cache[V any] struct {
 	shards [256]shard
 	asked  atomic.Uint64 // lookups until the last Shed
 
-	loans    store.Loans // may be nil
-	families []store.Family
+	subscriptions store.Subscriptions // may be nil
+	families      []store.Family
 }
 
 // entry is a value with the version of its rows.
@@ -59,42 +59,42 @@ func New[V any](maxBytes uint64, weigh func(key string, v V) uint32) (*Cache[V],
 	return &Cache[V]{values: values, counts: counts}, err
 }
 
-// Borrow lets a new cache hold values of slots that other nodes own. Its keys are ids, and each value
-// is made from rows of some families in the slot of its key. Loans may be nil.
-func (c *Cache[V]) Borrow(loans store.Loans, families ...store.Family) {
-	c.loans, c.families = loans, families
+// Subscribe lets a new cache hold values of slots that other nodes own. Its keys are ids, and each value
+// is made from rows of some families in the slot of its key. Subscriptions may be nil.
+func (c *Cache[V]) Subscribe(subscriptions store.Subscriptions, families ...store.Family) {
+	c.subscriptions, c.families = subscriptions, families
 }
 
-// Borrowed reports whether the cache may be used for a slot that this node does not own.
-func (c *Cache[V]) Borrowed(ctx context.Context, slot store.Slot) bool {
-	return c.loans != nil && c.loans.Borrowed(ctx, slot)
+// Subscribed reports whether the cache may be used for a slot that this node does not own.
+func (c *Cache[V]) Subscribed(ctx context.Context, slot store.Slot) bool {
+	return c.subscriptions != nil && c.subscriptions.Subscribed(ctx, slot)
 }
 
-// Version returns that of some families in a borrowed slot, for values that outlive it, or that no
-// Cache holds. It is 0 if the slot is not borrowed, or loans is nil.
-func Version(ctx context.Context, loans store.Loans, slot store.Slot, families ...store.Family) uint64 {
-	if loans == nil || !loans.Borrowed(ctx, slot) {
+// Version returns the version of some families in a remote slot, for values that are kept outside
+// a Cache. It is 0 if there is no subscription to the slot, or subscriptions is nil.
+func Version(ctx context.Context, subscriptions store.Subscriptions, slot store.Slot, families ...store.Family) uint64 {
+	if subscriptions == nil || !subscriptions.Subscribed(ctx, slot) {
 		return 0
 	}
-	return loans.Version(slot, families...)
+	return subscriptions.Version(slot, families...)
 }
 
-// Expect prepares for Borrowed, without waiting.
+// Expect prepares for Subscribed, without waiting.
 func (c *Cache[V]) Expect(ctx context.Context, slot store.Slot) {
-	if c.loans != nil {
-		c.loans.Expect(ctx, slot)
+	if c.subscriptions != nil {
+		c.subscriptions.Expect(ctx, slot)
 	}
 }
 
 func (c *Cache[V]) version(slot store.Slot) uint64 {
-	if c.loans == nil {
+	if c.subscriptions == nil {
 		return 0
 	}
-	return c.loans.Version(slot, c.families...)
+	return c.subscriptions.Version(slot, c.families...)
 }
 
 func (c *Cache[V]) slot(key string) store.Slot {
-	if c.loans == nil {
+	if c.subscriptions == nil {
 		return 0
 	}
 	slot, _ := social.SlotOf(key)

@@ -77,23 +77,23 @@ func TestOnlyACacheThatNobodyAsksIsShed(t *testing.T) {
 	}
 }
 
-// versions is a store.Loans with a version for each slot.
+// versions is a store.Subscriptions with a version for each slot.
 type versions struct {
-	store.Loans
+	store.Subscriptions
 	of map[store.Slot]uint64
 }
 
 func (v versions) Version(slot store.Slot, _ ...store.Family) uint64 { return v.of[slot] }
 
-func TestABorrowedValueLastsAsLongAsTheVersionOfItsSlot(t *testing.T) {
+func TestARemoteValueLastsAsLongAsTheVersionOfItsSlot(t *testing.T) {
 	t.Parallel()
-	c, loans := newCache(t), versions{of: map[store.Slot]uint64{7: 100, 8: 100}}
-	c.Borrow(loans)
+	c, subscriptions := newCache(t), versions{of: map[store.Slot]uint64{7: 100, 8: 100}}
+	c.Subscribe(subscriptions)
 	id, other := social.OrderedID(7, time.Now()), social.OrderedID(8, time.Now())
 	c.Put(id, "old", c.Drops(id))
 	c.Put(other, "other", c.Drops(other))
 	before := c.Drops(id)
-	loans.of[7]++
+	subscriptions.of[7]++
 	c.Put(id, "read before the change", before)
 	if v, ok := c.Get(id); ok {
 		t.Errorf("%q outlived the change", v)

@@ -18,7 +18,7 @@ const (
 	FamilyFormerName       store.Family = 12
 	FamilyDeparted         store.Family = 13
 	FamilyLogIn            store.Family = 14
-	FamilyElsewhere        store.Family = 15
+	FamilyImported         store.Family = 15
 	FamilyAddress          store.Family = 16
 	FamilyAddressee        store.Family = 17
 	FamilyRecoveryCode     store.Family = 18
@@ -46,7 +46,7 @@ const (
 	FamilyNotifyPreference store.Family = 42
 	FamilyChannelMessage   store.Family = 43
 	FamilyMerged           store.Family = 44
-	FamilyBroad            store.Family = 45
+	FamilyHighFollower     store.Family = 45
 	FamilyList             store.Family = 46
 	FamilyListMember       store.Family = 47
 	FamilyListed           store.Family = 48
@@ -131,39 +131,39 @@ var kinds = [256]Kind{
 	FamilyNotice:      {"notices", "user/notice", from(FamilyName), withAccount, leader, stays, plain, 1},
 	FamilyRevoked:     {"revoked tokens", "user/token", source, withAccount, leader, stays, private, 1},
 	FamilyLogIn:       {"log-ins", "user/token", source, withAccount, leader, stays, private, 3},
-	FamilyElsewhere:   {"ids elsewhere", "name", source, never, nobody, stays, plain, 3},
+	FamilyImported:    {"ids elsewhere", "name", source, never, nobody, stays, plain, 3},
 	FamilyIdempotency: {"idempotency keys", "user/key", source, withAccount, nobody, stays, plain, 1},
 	FamilyReach:       {"changes of reach", "user/what", source, withAccount, leader, stays, plain, 3},
 
 	// How the owner of an account gets back in.
 	FamilyAddress:      {"e-mail addresses", "user/address", source, withAccount, leader, stays, private, 3},
-	FamilyAddressee:    {"accounts of the address", "address/user", mirrorOf(FamilyAddress), withAccount, leader, stays, private, 3},
+	FamilyAddressee:    {"accounts of the address", "address/user", reverseOf(FamilyAddress), withAccount, leader, stays, private, 3},
 	FamilyRecoveryCode: {"recovery codes", "user/code", source, withAccount, leader, stays, private, 3},
 
 	// What two accounts are to each other.
 	FamilyFollowing: {"following", "user/followee", source, withAccount, leader, imported, plain, 1},
-	FamilyFollower:  {"followers", "user/follower", mirrorOf(FamilyFollowing), withAccount, leader, exported, plain, 1},
+	FamilyFollower:  {"followers", "user/follower", reverseOf(FamilyFollowing), withAccount, leader, exported, plain, 1},
 	FamilyApplied:   {"requests to follow", "user/followee", source, withAccount, leader, stays, plain, 3},
-	FamilyApplicant: {"requests to be followed", "user/follower", mirrorOf(FamilyApplied), withAccount, leader, stays, plain, 3},
+	FamilyApplicant: {"requests to be followed", "user/follower", reverseOf(FamilyApplied), withAccount, leader, stays, plain, 3},
 	FamilyAgreed:    {"friends", "user/other", source, withAccount, leader, imported, plain, 1},
-	FamilyAsked:     {"friend requests", "user/other", mirrorOf(FamilyAgreed), withAccount, leader, stays, plain, 1},
+	FamilyAsked:     {"friend requests", "user/other", reverseOf(FamilyAgreed), withAccount, leader, stays, plain, 1},
 	FamilyEnded:     {"ended friendships", "user/other/act", source, withAccount, leader, stays, plain, 1},
 	FamilyBlock:     {"blocks", "user/blocked", source, withAccount, everyOwner, imported, private, 1},
-	FamilyBlockedBy: {"blocks by others", "user/blocker", mirrorOf(FamilyBlock), withAccount, leader, stays, private, 1},
+	FamilyBlockedBy: {"blocks by others", "user/blocker", reverseOf(FamilyBlock), withAccount, leader, stays, private, 1},
 	FamilyMute:      {"mutes", "user/muted", source, withAccount, leader, imported, private, 1},
-	FamilyMutedBy:   {"mutes by others", "user/muter", mirrorOf(FamilyMute), withAccount, leader, stays, private, 1},
+	FamilyMutedBy:   {"mutes by others", "user/muter", reverseOf(FamilyMute), withAccount, leader, stays, private, 1},
 
 	// Posts, and where they are found.
-	FamilyPost:       {"post", "post", source, withPost, nobody, imported, indexed, 1},
-	FamilyAuthorPost: {"posts of the author", "user/post", from(FamilyPost), withPost, leader, stays, plain, 1},
-	FamilyEdit:       {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
-	FamilyHome:       {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, stays, plain, 1},
-	FamilyBroad:      {"broad author", "user", from(FamilyFollower), withAccount, everyOwner, stays, plain, 2},
-	FamilyMerged:     {"authors merged at reading", "user/author", from(FamilyBroad, FamilyFollower), withAccount, leader, stays, plain, 2},
-	FamilyTagged:     {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, stays, plain, 1},
-	FamilyMentioned:  {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, stays, plain, 1},
-	FamilyReply:      {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 1},
-	FamilyUncounted:  {"replies that are not counted", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 2},
+	FamilyPost:         {"post", "post", source, withPost, nobody, imported, indexed, 1},
+	FamilyAuthorPost:   {"posts of the author", "user/post", from(FamilyPost), withPost, leader, stays, plain, 1},
+	FamilyEdit:         {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
+	FamilyHome:         {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, stays, plain, 1},
+	FamilyHighFollower: {"broad author", "user", from(FamilyFollower), withAccount, everyOwner, stays, plain, 2},
+	FamilyMerged:       {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, leader, stays, plain, 2},
+	FamilyTagged:       {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, stays, plain, 1},
+	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, stays, plain, 1},
+	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 1},
+	FamilyUncounted:    {"replies that are not counted", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 2},
 
 	// Conversations: the direct posts of an account, sent and received.
 	FamilyDirect:           {"direct posts", "user/post", from(FamilyAuthorPost), withPost, nobody, stays, plain, 3},
@@ -171,19 +171,19 @@ var kinds = [256]Kind{
 
 	// What users do with posts.
 	FamilyLiked:      {"likes given", "user/post", source, withPost, leader, imported, plain, 1},
-	FamilyLike:       {"likes", "post/user", mirrorOf(FamilyLiked), withPost, leader, stays, plain, 1},
+	FamilyLike:       {"likes", "post/user", reverseOf(FamilyLiked), withPost, leader, stays, plain, 1},
 	FamilyReposted:   {"reposts made", "user/post", source, withPost, leader, stays, plain, 1},
-	FamilyRepost:     {"reposts", "post/user", mirrorOf(FamilyReposted), withPost, leader, stays, plain, 1},
+	FamilyRepost:     {"reposts", "post/user", reverseOf(FamilyReposted), withPost, leader, stays, plain, 1},
 	FamilyBookmarked: {"bookmarks made", "user/post", source, withPost, leader, stays, private, 3},
-	FamilyBookmark:   {"bookmarks", "post/user", mirrorOf(FamilyBookmarked), withPost, leader, stays, private, 3},
+	FamilyBookmark:   {"bookmarks", "post/user", reverseOf(FamilyBookmarked), withPost, leader, stays, private, 3},
 	FamilyVote:       {"votes", "post/user", source, withPost, leader, stays, private, 3},
-	FamilyVoted:      {"votes given", "user/post", mirrorOf(FamilyVote), withPost, leader, stays, private, 3},
+	FamilyVoted:      {"votes given", "user/post", reverseOf(FamilyVote), withPost, leader, stays, private, 3},
 	FamilyPinned:     {"pinned posts", "user/post", source, withAccount, leader, stays, plain, 3},
 
 	// Lists of accounts.
 	FamilyList:       {"lists", "user/list", source, withList, leader, imported, plain, 2},
 	FamilyListMember: {"list members", "user/list/member", source, withList, leader, imported, plain, 2},
-	FamilyListed:     {"lists of others", "user/owner/list", mirrorOf(FamilyListMember), withList, leader, stays, private, 2},
+	FamilyListed:     {"lists of others", "user/owner/list", reverseOf(FamilyListMember), withList, leader, stays, private, 2},
 
 	// Notifications, and messages in channels.
 	FamilyNotification: {"notifications", "user/notification",
@@ -194,7 +194,7 @@ var kinds = [256]Kind{
 	FamilyChannelMessage:   {"channel", "channel/message", from(FamilyPublished), withAccount, leader, stays, plain, 2},
 	FamilyChannel:          {"private channels", "user/private", source, withChannel, leader, stays, plain, 3},
 	FamilyChannelMember:    {"members of channels", "user/private/member", source, withChannel, leader, stays, private, 3},
-	FamilyJoined:           {"channels joined", "user/owner/private", mirrorOf(FamilyChannelMember), withChannel, leader, stays, private, 3},
+	FamilyJoined:           {"channels joined", "user/owner/private", reverseOf(FamilyChannelMember), withChannel, leader, stays, private, 3},
 
 	// Moderation. A report lies in the slot of its id, and goes with its row under the account.
 	FamilyReport:    {"report", "state/report", source, withAccount, nobody, stays, indexed, 3},
@@ -208,7 +208,7 @@ var kinds = [256]Kind{
 	// Webhooks.
 	FamilyWebhook:         {"webhooks", "user/webhook", source, withWebhook, leader, stays, indexed, 2},
 	FamilyWebhookChannel:  {"channels of webhooks", "user/webhook/channel", source, withWebhook, leader, stays, plain, 2},
-	FamilyWebhookListener: {"webhooks of the channel", "channel/user/webhook", mirrorOf(FamilyWebhookChannel), withWebhook, leader, stays, plain, 2},
+	FamilyWebhookListener: {"webhooks of the channel", "channel/user/webhook", reverseOf(FamilyWebhookChannel), withWebhook, leader, stays, plain, 2},
 	FamilyWebhookDelivery: {"webhook deliveries", "user/webhook/delivery",
 		from(FamilyNotification, FamilyChannelMessage), withWebhook, nobody, stays, plain, 2},
 
@@ -218,7 +218,7 @@ var kinds = [256]Kind{
 	// Files. One ends with what refers to it: whoever removes that removes the file.
 	FamilyFile:      {"file", "file", source, withFile, leader, stays, plain, 3},
 	FamilyPiece:     {"pieces of the file", "file/offset/block", source, withFile, leader, stays, plain, 3},
-	FamilyBlockUse:  {"uses of the block", "block/file/offset", mirrorOf(FamilyPiece), withFile, nobody, stays, indexed, 3},
+	FamilyBlockUse:  {"uses of the block", "block/file/offset", reverseOf(FamilyPiece), withFile, nobody, stays, indexed, 3},
 	FamilyLooseFile: {"new file", "file", from(FamilyFile), withFile, nobody, stays, indexed, 3},
 
 	// The object store. An object and a part go with the files to which they refer.
@@ -263,16 +263,16 @@ type Origin struct {
 
 const (
 	bySource uint8 = iota + 1
-	byMirror
+	byReversal
 	byCause
 	byOthers
 )
 
 var source = Origin{how: bySource}
 
-// mirrorOf: on the other side, the row says what its source says on the user's. Its key has
+// reverseOf: on the other side, the row says what its source says on the user's. Its key has
 // the parts of the source's, with the last one first.
-func mirrorOf(f store.Family) Origin { return Origin{byMirror, []store.Family{f}} }
+func reverseOf(f store.Family) Origin { return Origin{byReversal, []store.Family{f}} }
 
 // causedBy: the value of the row is a Cause, which names the user who acted.
 func causedBy(of ...store.Family) Origin { return Origin{byCause, of} }

@@ -73,12 +73,12 @@ func TestARowIsFoundByWhatItLiesUnder(t *testing.T) {
 	}
 }
 
-func TestAnActAndItsMirrorAreFoundFromEachOther(t *testing.T) {
+func TestAnActAndItsReverseRowAreFoundFromEachOther(t *testing.T) {
 	t.Parallel()
 	user, other := social.NewID(7, at), social.NewID(9, at)
 	block := strings.Repeat("abcd", 16)
-	mirrors := map[store.Family]bool{}
-	for source, mirror := range map[store.Key]store.Key{
+	reverses := map[store.Family]bool{}
+	for source, reverse := range map[store.Key]store.Key{
 		schema.Following(user, other):               schema.Follower(other, user),
 		schema.Agreed(user, other):                  schema.Asked(other, user),
 		schema.Block(user, other):                   schema.BlockedBy(other, user),
@@ -94,15 +94,15 @@ func TestAnActAndItsMirrorAreFoundFromEachOther(t *testing.T) {
 		schema.Address(user, "A@b"):                 {Slot: store.Slot(social.NameSlot("a@b")), Family: schema.FamilyAddressee, Sort: schema.AddressID("a@b") + "/" + user},
 		schema.Piece(user, 1<<20, block):            {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
 	} {
-		mirrors[mirror.Family] = true
-		for _, k := range []store.Key{source, mirror} {
-			if s, m, ok := schema.Pair(k); !ok || s != source || m != mirror {
+		reverses[reverse.Family] = true
+		for _, k := range []store.Key{source, reverse} {
+			if s, m, ok := schema.Pair(k); !ok || s != source || m != reverse {
 				t.Errorf("the pair of %v is %v and %v, %v", k, s, m, ok)
 			}
 		}
 	}
 	for f, k := range schema.Kinds() {
-		if k.IsMirror() && !mirrors[f] {
+		if k.IsReverse() && !reverses[f] {
 			t.Errorf("family %d, %s, is a mirror that this test does not know", f, k.Name)
 		}
 	}

@@ -56,7 +56,7 @@ func SplitPiece(k store.Key) (file string, offset int64, block string, err error
 	return parts[0], offset, parts[2], nil
 }
 
-// BlockUses selects rows of Piece's mirrors, which lie in the slot of the block: the uses of
+// BlockUses selects rows of Piece's reverse index rows, which lie in the slot of the block: the uses of
 // one block, or of all in the slot if block is empty.
 func BlockUses(slot store.Slot, block, after string, limit int) store.Range {
 	r := store.Range{Slot: slot, Family: FamilyBlockUse, After: after, Limit: limit}

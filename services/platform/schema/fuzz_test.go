@@ -202,14 +202,14 @@ func FuzzDecodePart(f *testing.F) {
 }
 
 func FuzzDecodeElsewhere(f *testing.F) {
-	f.Add(schema.EncodeElsewhere(social.DerivedID(1, at), true))
+	f.Add(schema.EncodeImported(social.DerivedID(1, at), true))
 	f.Add([]byte("\x83"))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		id, made, err := schema.DecodeElsewhere(born(value))
+		id, made, err := schema.DecodeImported(born(value))
 		if refused(t, err) {
 			return
 		}
-		again, stays, err := schema.DecodeElsewhere(born(schema.EncodeElsewhere(id, made)))
+		again, stays, err := schema.DecodeImported(born(schema.EncodeImported(id, made)))
 		same(t, id, again, err)
 		same(t, made, stays, err)
 	})

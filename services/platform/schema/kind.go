@@ -54,8 +54,8 @@ func WriteVersion(f store.Family) int {
 // IsSource reports whether users' actions write the rows.
 func (k Kind) IsSource() bool { return k.Origin.how == bySource }
 
-// IsMirror reports whether each row mirrors a source row: see Pair.
-func (k Kind) IsMirror() bool { return k.Origin.how == byMirror }
+// IsReverse reports whether each row is the reverse index row of a source row: see Pair.
+func (k Kind) IsReverse() bool { return k.Origin.how == byReversal }
 
 // NamesActor reports whether the value of a row is a Cause that names the user who acted.
 func (k Kind) NamesActor() bool { return k.Origin.how == byCause }
@@ -134,27 +134,27 @@ func Account(k store.Key) string {
 	return user
 }
 
-// mirrors are the families of mirrors by those of their sources.
-var mirrors = func() (of [256]store.Family) {
+// reverses are the families of reverse index rows by those of their sources.
+var reverses = func() (of [256]store.Family) {
 	for f, k := range Kinds() {
-		if k.IsMirror() {
+		if k.IsReverse() {
 			of[k.Origin.of[0]] = f
 		}
 	}
 	return of
 }()
 
-// Pair returns the keys of an act: the source row in the slot of who acted, and its mirror
+// Pair returns the keys of an act: the source row in the slot of who acted, and its reverse index row
 // beside the account, post or channel concerned. K is the key of either. Ok is false if its
-// family has no mirrors and is none.
-func Pair(k store.Key) (source, mirror store.Key, ok bool) {
+// family has no reverse index rows and is none.
+func Pair(k store.Key) (source, reverse store.Key, ok bool) {
 	switch kind := &kinds[k.Family]; {
-	case kind.IsMirror():
+	case kind.IsReverse():
 		first, rest, _ := Split(k)
 		return keyOf(kind.Origin.of[0], rest+separator+first), k, true
-	case mirrors[k.Family] != 0:
+	case reverses[k.Family] != 0:
 		last := strings.LastIndex(k.Sort, separator)
-		return k, keyOf(mirrors[k.Family], k.Sort[last+1:]+separator+k.Sort[:max(last, 0)]), true
+		return k, keyOf(reverses[k.Family], k.Sort[last+1:]+separator+k.Sort[:max(last, 0)]), true
 	}
 	return store.Key{}, store.Key{}, false
 }

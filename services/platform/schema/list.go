@@ -43,7 +43,7 @@ func SplitListMember(k store.Key) (owner, list, member string) {
 	return owner, list, member
 }
 
-// InList is the key of ListMember's mirror on the member's side. It is shown to nobody:
+// InList is the key of ListMember's reverse index row on the member's side. It is shown to nobody:
 // it names the rows to remove with an account.
 func InList(member, owner, list string) store.Key {
 	return pair(FamilyListed, member, owner+separator+list)

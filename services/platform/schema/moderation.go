@@ -88,7 +88,7 @@ func AddressID(address string) string {
 	return social.DerivedID(social.NameSlot(address), time.UnixMilli(0), "address", address)
 }
 
-// Address is the key of the fact that a user has confirmed an e-mail address. Its mirror leads
+// Address is the key of the fact that a user has confirmed an e-mail address. Its reverse index row leads
 // from the address to the user.
 func Address(user, address string) store.Key { return pair(FamilyAddress, user, AddressID(address)) }
 

@@ -39,7 +39,7 @@ const (
 // Quiet is the value of a follow or a like that came from elsewhere: nobody is told of it.
 var Quiet = []byte{1}
 
-// Cause is what a mirror row says about its source row. By is the acting user, if the key
+// Cause is what a reverse index row says about its source row. By is the acting user, if the key
 // does not name them. Answers is the author of the post that is replied to, if the source
 // is a reply.
 type Cause struct {
@@ -56,13 +56,13 @@ type causeRecord struct {
 	Answers string
 }
 
-// EncodeCause returns the value of a mirror.
+// EncodeCause returns the value of a reverse index row.
 func EncodeCause(c Cause) []byte {
 	return encode(causeRecord{Version: causeVersion, At: uint64(c.At), By: c.By, Answers: c.Answers})
 }
 
-// DecodeCause reads a mirror row. For a row without a value, it returns only the time at
-// which the mirror was made.
+// DecodeCause reads a reverse index row. For a row without a value, it returns only the time at
+// which the reverse index row was made.
 func DecodeCause(row crdt.Row) (Cause, error) {
 	value, err := birthValue(row)
 	if err != nil {
@@ -109,7 +109,7 @@ func (t Told) ID(user string, at hlc.Timestamp) string {
 	return social.DerivedID(n, at.Time(), string(t.Kind), t.Post, t.Actor)
 }
 
-// Cause returns the key of the mirror row in the user's slot from which the notification
+// Cause returns the key of the reverse index row in the user's slot from which the notification
 // is derived.
 func (t Told) Cause(user string) store.Key {
 	switch t.Kind {

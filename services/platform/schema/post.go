@@ -17,13 +17,13 @@ import (
 // Liked is the key of the fact that a user likes a post.
 func Liked(user, post string) store.Key { return pair(FamilyLiked, user, post) }
 
-// Like is the key of Liked's mirror beside the post.
+// Like is the key of Liked's reverse index row beside the post.
 func Like(post, user string) store.Key { return pair(FamilyLike, post, user) }
 
 // Reposted is the key of a user's repost of a post. The row holds the repost's id.
 func Reposted(user, post string) store.Key { return pair(FamilyReposted, user, post) }
 
-// Repost is the key of Reposted's mirror beside the post.
+// Repost is the key of Reposted's reverse index row beside the post.
 func Repost(post, user string) store.Key { return pair(FamilyRepost, post, user) }
 
 // Bookmarked is the key of a user's bookmark of a post.

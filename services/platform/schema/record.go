@@ -25,7 +25,7 @@ const (
 	noticeVersion     = 1
 	profileVersion    = 1
 	logInVersion      = 1
-	elsewhereVersion  = 1
+	importedVersion   = 1
 )
 
 // encoding and decoding are fixed modes: deterministic output, bounded input.

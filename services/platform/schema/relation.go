@@ -11,13 +11,13 @@ import (
 // friends if both do.
 func Agreed(user, other string) store.Key { return pair(FamilyAgreed, user, other) }
 
-// Asked is the key of Agreed's mirror on the other's side.
+// Asked is the key of Agreed's reverse index row on the other's side.
 func Asked(user, other string) store.Key { return pair(FamilyAsked, user, other) }
 
 // Applied is the key of a user's request to follow a locked account.
 func Applied(user, followee string) store.Key { return pair(FamilyApplied, user, followee) }
 
-// Applicant is the key of Applied's mirror on the side of the locked account.
+// Applicant is the key of Applied's reverse index row on the side of the locked account.
 func Applicant(followee, user string) store.Key { return pair(FamilyApplicant, followee, user) }
 
 // Approved is the value of a follow that the followee has approved.
@@ -46,13 +46,13 @@ func SplitEnded(k store.Key) (user, other string) {
 // Block is the key of the fact that a user blocks another.
 func Block(blocker, blocked string) store.Key { return pair(FamilyBlock, blocker, blocked) }
 
-// BlockedBy is the key of Block's mirror on the blocked one's side.
+// BlockedBy is the key of Block's reverse index row on the blocked one's side.
 func BlockedBy(blocked, blocker string) store.Key { return pair(FamilyBlockedBy, blocked, blocker) }
 
 // Mute is the key of the fact that a user hides another from timelines.
 func Mute(muter, muted string) store.Key { return pair(FamilyMute, muter, muted) }
 
-// MutedBy is the key of Mute's mirror on the muted one's side. It is shown to nobody: it
+// MutedBy is the key of Mute's reverse index row on the muted one's side. It is shown to nobody: it
 // names the rows to remove with an account.
 func MutedBy(muted, muter string) store.Key { return pair(FamilyMutedBy, muted, muter) }
 

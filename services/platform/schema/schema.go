@@ -5,7 +5,7 @@
 // username in the name's slot, and the posts with a hashtag in the tag's slot. The table in
 // families.go declares every kind of row, and fields.go the fields of each.
 //
-// A source row records what a user did. A mirror repeats it beside the account, post or
+// A source row records what a user did. A reverse index row repeats it beside the account, post or
 // channel concerned; its value, a Cause, says when the source was written. All other rows
 // are derived, too. services/fanout writes them, or they are written together with their
 // source where both lie in one slot.
@@ -63,7 +63,7 @@ func Succession(name, abandoned string) store.Key {
 // Following is the key of the fact that follower follows followee.
 func Following(follower, followee string) store.Key { return pair(FamilyFollowing, follower, followee) }
 
-// Follower is the key of Following's mirror on the followee's side.
+// Follower is the key of Following's reverse index row on the followee's side.
 func Follower(followee, follower string) store.Key { return pair(FamilyFollower, followee, follower) }
 
 // Post is the key of a post.
@@ -81,8 +81,8 @@ func Home(reader, post string) store.Key { return pair(FamilyHome, reader, post)
 // in when the home timeline is read.
 func Merged(reader, author string) store.Key { return pair(FamilyMerged, reader, author) }
 
-// Broad is the key that marks an author whose posts are not written to followers.
-func Broad(author string) store.Key { return single(FamilyBroad, author) }
+// HighFollower is the key that marks an author whose posts are not written to followers.
+func HighFollower(author string) store.Key { return single(FamilyHighFollower, author) }
 
 // Idempotency is the key of the outcome of a user's request with an Idempotency-Key.
 func Idempotency(user, key string) store.Key {

@@ -52,7 +52,7 @@ func ofWebhook(f store.Family, user, webhook, after string, reverse bool, limit 
 // SplitWebhook returns the parts of a key of WebhookDelivery or WebhookChannel.
 func SplitWebhook(k store.Key) (user, webhook, other string) { return SplitListMember(k) }
 
-// WebhookListener is the key of WebhookChannel's mirror on the channel's side.
+// WebhookListener is the key of WebhookChannel's reverse index row on the channel's side.
 func WebhookListener(channel, user, webhook string) store.Key {
 	return store.Key{
 		Slot: channelSlot(channel), Family: FamilyWebhookListener,

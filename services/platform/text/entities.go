@@ -190,7 +190,7 @@ func (f *finder) name(start int, rest string) int {
 	}
 	n := span(rest, func(r rune) bool { return r < utf8.RuneSelf && (spaced(r) || r == '_') })
 	after := rest[n:]
-	if r, _ := utf8.DecodeRuneInString(after); spaced(r) || elsewhere(after) {
+	if r, _ := utf8.DecodeRuneInString(after); spaced(r) || hasDomain(after) {
 		return 0
 	}
 	if len(before) < start { // _@ada_ is emphasis
@@ -199,8 +199,8 @@ func (f *finder) name(start int, rest string) int {
 	return n
 }
 
-// elsewhere reports whether a text that follows a name goes on with @ and a host's name.
-func elsewhere(s string) bool {
+// hasDomain reports whether a text that follows a name goes on with @ and a host's name.
+func hasDomain(s string) bool {
 	r, size := utf8.DecodeRuneInString(s)
 	if r != '@' && r != '＠' {
 		return false

@@ -31,7 +31,7 @@ func (w *world) suspect(a Act) {
 
 // heal ends all faults of the network.
 func (w *world) heal(Act) {
-	w.net.Calm()
+	w.net.ClearFaults()
 	if w.faulty {
 		w.faulty, w.disturbed = false, time.Now()
 	}

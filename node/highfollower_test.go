@@ -25,8 +25,8 @@ func (s *simulation) merges(i int, reader, author *account, want bool) {
 }
 
 // TestHomesShowABroadAuthorOnceOnAllNodes relies on the simulations' push limit: an
-// author is broad from the third follower.
-func TestHomesShowABroadAuthorOnceOnAllNodes(t *testing.T) {
+// author is high-follower from the third follower.
+func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 	simulate(t, 3, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		var readers []*account
@@ -72,15 +72,15 @@ func TestHomesShowABroadAuthorOnceOnAllNodes(t *testing.T) {
 
 // TestAnAuthorWhoBecomesBroadOnOneSideOfASplitLosesNobody: the other side has a
 // follower and posts that the first does not know.
-func TestAnAuthorWhoBecomesBroadOnOneSideOfASplitLosesNobody(t *testing.T) {
+func TestAnAuthorWhoBecomesHighFollowerOnOneSideOfASplitLosesNobody(t *testing.T) {
 	for lone := range 3 {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
-			simulate(t, 3, lan, func(s *simulation) { s.broadAcrossACut(lone) })
+			simulate(t, 3, lan, func(s *simulation) { s.highFollowerAcrossACut(lone) })
 		})
 	}
 }
 
-func (s *simulation) broadAcrossACut(lone int) {
+func (s *simulation) highFollowerAcrossACut(lone int) {
 	one, other := (lone+1)%3, (lone+2)%3
 	ada := s.signUp(0, "ada")
 	var readers []*account

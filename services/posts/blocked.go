@@ -12,8 +12,8 @@ import (
 // Relations looks up the relations that hide authors from a reader. An empty reader sees
 // all.
 type Relations interface {
-	// Barred returns the authors hidden from the reader by a block in either direction.
-	Barred(ctx context.Context, reader string, authors []string) (map[string]bool, error)
+	// Blocked returns the authors hidden from the reader by a block in either direction.
+	Blocked(ctx context.Context, reader string, authors []string) (map[string]bool, error)
 	// Muted returns the authors whom the reader mutes, and so hides from timelines and
 	// replies.
 	Muted(ctx context.Context, reader string, authors []string) (map[string]bool, error)
@@ -21,13 +21,13 @@ type Relations interface {
 	Follows(ctx context.Context, reader string, authors []string) (map[string]bool, error)
 }
 
-// hideBarred clears the views of posts by authors with a block between them and the
+// hideBlocked clears the views of posts by authors with a block between them and the
 // viewer. While blocks cannot be read, the viewer sees all public posts and no others.
-func (s *Service) hideBarred(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
+func (s *Service) hideBlocked(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
 	}
-	barred, err := s.relations.Barred(ctx, viewer.User, authors)
+	blocked, err := s.relations.Blocked(ctx, viewer.User, authors)
 	unknown := errors.Is(err, store.ErrUnavailable)
 	if err != nil && !unknown {
 		return err
@@ -36,27 +36,27 @@ func (s *Service) hideBarred(ctx context.Context, viewer social.Identity, views 
 		if v == nil || v.post.Author == viewer.User {
 			continue
 		}
-		if barred[v.post.Author] || unknown && v.post.Visibility != social.Public {
+		if blocked[v.post.Author] || unknown && v.post.Visibility != social.Public {
 			views[i] = nil
 		}
 	}
 	return nil
 }
 
-// unbarred returns loadUsers, but without users who block the viewer or whom the viewer
+// unblocked returns loadUsers, but without users who block the viewer or whom the viewer
 // blocks.
-func (s *Service) unbarred(viewer social.Identity) func(ctx context.Context, ids []string) ([]social.User, error) {
+func (s *Service) unblocked(viewer social.Identity) func(ctx context.Context, ids []string) ([]social.User, error) {
 	if s.relations == nil || viewer.Anonymous() {
 		return s.loadUsers
 	}
 	return func(ctx context.Context, ids []string) ([]social.User, error) {
-		barred, err := s.relations.Barred(ctx, viewer.User, ids)
+		blocked, err := s.relations.Blocked(ctx, viewer.User, ids)
 		if err != nil && !errors.Is(err, store.ErrUnavailable) {
 			return nil, err
 		}
 		users, err := s.loadUsers(ctx, ids)
 		for i, u := range users {
-			if barred[u.ID] {
+			if blocked[u.ID] {
 				users[i] = social.User{}
 			}
 		}

@@ -11,11 +11,11 @@ import (
 	"grapevine/store"
 )
 
-// Elsewhere returns the mutations that make an account which comes from elsewhere, and its
+// Imported returns the mutations that make an account which comes from elsewhere, and its
 // username as it is compared. The claim to that is up to the caller, and comes first. PHC is the
 // hash of the password; if it is empty, nobody can log in. The error is Invalid if an account
 // cannot be like this.
-func Elsewhere(u social.User, phc string, now time.Time) (ms []store.Mutation, username string, err error) {
+func Imported(u social.User, phc string, now time.Time) (ms []store.Mutation, username string, err error) {
 	u.Username, u.Bio = social.FoldName(u.Username), text.Lines(u.Bio)
 	patch := social.UserPatch{
 		Username: &u.Username, DisplayName: &u.DisplayName, Bio: &u.Bio, Avatar: &u.Avatar, Header: &u.Header, Fields: u.Fields,

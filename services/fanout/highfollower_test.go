@@ -69,7 +69,7 @@ func TestBeyondThePushLimitPostsAreMergedAndNotWritten(t *testing.T) {
 	})
 }
 
-func TestWhoFollowsABroadAuthorLateSeesWhatWasAndWhatComes(t *testing.T) {
+func TestWhoFollowsAHighFollowerAuthorLateSeesWhatWasAndWhatComes(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, pushTo(1))
 		author, _ := w.crowd("ann", "bob")
@@ -84,7 +84,7 @@ func TestWhoFollowsABroadAuthorLateSeesWhatWasAndWhatComes(t *testing.T) {
 	})
 }
 
-func TestWhoUnfollowsABroadAuthorSeesNothingMoreAtOnce(t *testing.T) {
+func TestWhoUnfollowsAHighFollowerAuthorSeesNothingMoreAtOnce(t *testing.T) {
 	inBubble(t, func(w *world) {
 		n := w.start(newLog(w), true, pushTo(1))
 		author, readers := w.crowd("ann", "bob")
@@ -107,7 +107,7 @@ func TestWhoUnfollowsABroadAuthorSeesNothingMoreAtOnce(t *testing.T) {
 	})
 }
 
-// TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals: one node made the author broad
+// TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals: one node made the author high-follower
 // while another processed a follower unknown to the first.
 func TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals(t *testing.T) {
 	inBubble(t, func(w *world) {
@@ -116,7 +116,7 @@ func TestFollowersOfTheOtherSideOfASplitAreMergedWhenItHeals(t *testing.T) {
 		id := w.post(author, social.NewPost{Text: "x"})
 		w.rows.Concurrently(schema.Follower(author.User, eve.User), nil)
 		w.rows.Concurrently(schema.Following(eve.User, author.User), nil)
-		w.rows.Concurrently(schema.Broad(author.User), nil)
+		w.rows.Concurrently(schema.HighFollower(author.User), nil)
 		other := newLog(w)
 		other.hold(true)
 		n := w.start(other, false, nil)
@@ -163,7 +163,7 @@ func TestARemovalThatWasUnderWayDoesNotEndALaterFollow(t *testing.T) {
 	})
 }
 
-func TestAPostThatWasPushedLeavesHomesAlsoWhenItsAuthorIsBroad(t *testing.T) {
+func TestAPostThatWasPushedLeavesHomesAlsoWhenItsAuthorIsHighFollower(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, pushTo(1))
 		author, readers := w.crowd("ann")
@@ -183,22 +183,22 @@ func TestAPostThatWasPushedLeavesHomesAlsoWhenItsAuthorIsBroad(t *testing.T) {
 	})
 }
 
-func TestABroadAccountThatIsDeletedLeavesNothing(t *testing.T) {
+func TestAHighFollowerAccountThatIsDeletedLeavesNothing(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, pushTo(1))
 		author, readers := w.crowd("ann", "bob")
 		w.says(author)
 		w.must(w.users.Delete(t.Context(), author, "@author"))
 		synctest.Wait()
-		for _, f := range []store.Family{schema.FamilyBroad, schema.FamilyMerged, schema.FamilyFollower, schema.FamilyAuthorPost} {
+		for _, f := range []store.Family{schema.FamilyHighFollower, schema.FamilyMerged, schema.FamilyFollower, schema.FamilyAuthorPost} {
 			if keys := w.rows.Keys(f); len(keys) > 0 {
 				t.Errorf("left: %v", keys)
 			}
 		}
 		w.sees(readers[0])
-		w.rows.Concurrently(schema.Broad(author.User), nil) // by a node that did not know of the deletion
+		w.rows.Concurrently(schema.HighFollower(author.User), nil) // by a node that did not know of the deletion
 		synctest.Wait()
-		if keys := w.rows.Keys(schema.FamilyBroad); len(keys) > 0 {
+		if keys := w.rows.Keys(schema.FamilyHighFollower); len(keys) > 0 {
 			t.Errorf("the mark of nobody stays: %v", keys)
 		}
 	})

@@ -18,9 +18,9 @@ import (
 	"grapevine/store"
 )
 
-// telling composes the answer to a request: what the change log has beyond the reader's marks,
+// scan composes the answer to a request: what the change log has beyond the reader's marks,
 // and pages of snapshots. Each row is told as it is at the moment of the answer.
-type telling struct {
+type scan struct {
 	s          *Service
 	partitions []store.Partition
 	marks      position
@@ -55,12 +55,12 @@ type part struct {
 // errMoved is returned if the node ceased to serve a partition while it was read.
 var errMoved = errors.New("changes: this node serves the partition no more")
 
-func newTelling(s *Service, r request, marks position) *telling {
-	return &telling{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter)}
+func newScan(s *Service, r request, marks position) *scan {
+	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter)}
 }
 
 // next returns what can be told now.
-func (t *telling) next(ctx context.Context) (answer, error) {
+func (t *scan) next(ctx context.Context) (answer, error) {
 	t.begin()
 	var fresh []store.Partition
 	err := t.s.cfg.Store.Look(ctx, func(l store.Look) (err error) {
@@ -98,7 +98,7 @@ const unknown = 1<<64 - 1
 
 // begin finds out which partitions can be told of, and whether the place in the log is valid for
 // them.
-func (t *telling) begin() {
+func (t *scan) begin() {
 	t.out, t.size, t.rest, t.parts, t.done = answer{}, 0, false, map[store.Partition]*part{}, map[store.Key]bool{}
 	t.last = t.s.cfg.Store.Last() // before the copies, so that they have these changes
 	of := xxh3.New()
@@ -113,7 +113,7 @@ func (t *telling) begin() {
 		case !ok:
 			t.out.Away = append(t.out.Away, id)
 			continue
-		case !m.fresh() && !m.recall(applied), !applied.Covers(m.seen()):
+		case !m.fresh() && !m.complete(applied), !applied.Covers(m.seen()):
 			t.out.Lacking = append(t.out.Lacking, id)
 			continue
 		}
@@ -129,7 +129,7 @@ func (t *telling) begin() {
 
 // find returns the place in the log behind which are all changes that the reader was not told
 // of. If some are no longer there, their partition must be copied anew.
-func (t *telling) find(l store.Look) (uint64, error) {
+func (t *scan) find(l store.Look) (uint64, error) {
 	missing, found := map[store.Partition]*causal.Vector{}, map[store.Partition]*causal.Vector{}
 	left, at := uint64(0), t.last
 	for id, p := range t.parts {
@@ -161,14 +161,14 @@ func (t *telling) find(l store.Look) (uint64, error) {
 }
 
 // concerns reports whether the reader is to be told of a change, which it was not before.
-func (t *telling) concerns(c store.Change) bool {
+func (t *scan) concerns(c store.Change) bool {
 	p := t.parts[c.Partition]
 	return p != nil && !p.mark.copying() && !p.mark.told.Contains(c.Dot)
 }
 
 // fresh returns the partitions in which something has happened that the reader wants to know. If
 // that is much, it returns none, and heard is 0. Changes that are of no interest are passed.
-func (t *telling) fresh(l store.Look) (fresh []store.Partition, err error) {
+func (t *scan) fresh(l store.Look) (fresh []store.Partition, err error) {
 	touched, scanned := map[store.Partition]bool{}, 0
 	t.heard = max(t.place.After, 1)
 	err = l.Changes(t.place.After, func(c store.Change) bool {
@@ -194,7 +194,7 @@ func (t *telling) fresh(l store.Look) (fresh []store.Partition, err error) {
 }
 
 // pass notes that the reader knows all about a change.
-func (t *telling) pass(c store.Change) {
+func (t *scan) pass(c store.Change) {
 	if p := t.parts[c.Partition]; !c.Dot.IsZero() {
 		p.mark.told.Add(c.Dot)
 		*p.moved = true
@@ -209,7 +209,7 @@ type happened struct {
 
 // follow tells of the changes from the place on, in the order in which they were made: a write
 // may have reached this node before an earlier one.
-func (t *telling) follow(l store.Look) error {
+func (t *scan) follow(l store.Look) error {
 	limit := maxAnswer
 	for _, p := range t.parts {
 		if p.mark.copying() {
@@ -252,7 +252,7 @@ func (t *telling) follow(l store.Look) error {
 
 // horizon returns the time up to which changes can be told of: nothing that was made before it
 // is still on its way to this node, or is behind those that were collected.
-func (t *telling) horizon(all []happened) (at hlc.Timestamp) {
+func (t *scan) horizon(all []happened) (at hlc.Timestamp) {
 	for _, c := range all {
 		if c.Seq <= t.heard {
 			at = max(at, c.at)
@@ -272,7 +272,7 @@ const disorder = hlc.Timestamp(1000 << 16) // a second
 
 // collect returns the next changes that concern the reader, by time, and whether there are more.
 // It moves the place behind them.
-func (t *telling) collect(l store.Look) (all []happened, more bool, err error) {
+func (t *scan) collect(l store.Look) (all []happened, more bool, err error) {
 	scanned := 0
 	latest := map[store.Partition]hlc.Timestamp{}
 	var failed error
@@ -299,7 +299,7 @@ func (t *telling) collect(l store.Look) (all []happened, more bool, err error) {
 }
 
 // timeOf returns when a change was made, 0 if its rows do not show it.
-func (t *telling) timeOf(l store.Look, c store.Change) (hlc.Timestamp, error) {
+func (t *scan) timeOf(l store.Look, c store.Change) (hlc.Timestamp, error) {
 	for _, k := range c.Keys {
 		if !t.view.wants(k.Family) {
 			continue
@@ -323,7 +323,7 @@ func (t *telling) timeOf(l store.Look, c store.Change) (hlc.Timestamp, error) {
 }
 
 // tell adds a row as it is now.
-func (t *telling) tell(l store.Look, p *part, k store.Key) error {
+func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	if !t.view.wants(k.Family) || t.done[k] {
 		return nil
 	}
@@ -372,7 +372,7 @@ const maxBelow = 200
 
 // tellBelow tells of what belongs to a new account or list and was there before it: until then
 // it was nothing to the reader.
-func (t *telling) tellBelow(l store.Look, p *part, k store.Key) error {
+func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 	for _, r := range below(k) {
 		if !t.view.wants(r.Family) && r.Family != schema.FamilyAuthorPost {
 			continue
@@ -413,14 +413,14 @@ func below(k store.Key) (ranges []store.Range) {
 	return ranges
 }
 
-func (t *telling) add(p *part, c social.Change) {
+func (t *scan) add(p *part, c social.Change) {
 	t.out.Changes = append(t.out.Changes, told{c.Op, c.Type, c.ID, c.Object})
 	t.size += len(c.Object) + len(c.ID) + 64
 	p.told = true
 }
 
 // copy adds pages of the snapshots that are due, one partition after another.
-func (t *telling) copy(l store.Look) error {
+func (t *scan) copy(l store.Look) error {
 	for _, id := range t.partitions {
 		p := t.parts[id]
 		if p == nil || !p.mark.copying() {
@@ -437,7 +437,7 @@ func (t *telling) copy(l store.Look) error {
 	return nil
 }
 
-func (t *telling) copyPart(l store.Look, p *part) error {
+func (t *scan) copyPart(l store.Look, p *part) error {
 	if p.mark.fresh() {
 		if p.mark.anew {
 			object, err := social.JSON(spanOf(t.s.cfg.Nodes.Slots(p.id)))
@@ -476,7 +476,7 @@ func (t *telling) copyPart(l store.Look, p *part) error {
 }
 
 // settle notes what the reader may have seen of later changes, and completes the answer.
-func (t *telling) settle() error {
+func (t *scan) settle() error {
 	for _, p := range t.parts {
 		applied, number, ok := t.s.cfg.Store.Copy(p.id)
 		if !ok || number != p.number {

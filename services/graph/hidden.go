@@ -28,34 +28,34 @@ func (k kind) keys(reader, author string) []store.Key {
 	return []store.Key{schema.Block(reader, author), schema.BlockedBy(reader, author)}
 }
 
-// barred holds the accounts hidden from a reader, by kind: all of them, or none if there
+// hiddenSet holds the accounts hidden from a reader, by kind: all of them, or none if there
 // are too many to cache.
-type barred struct {
+type hiddenSet struct {
 	ids  [kinds]map[string]struct{}
 	many bool
 }
 
-// maxBarred bounds the rows of each family that are cached per reader. Few readers have
+// maxHidden bounds the rows of each family that are cached per reader. Few readers have
 // more, but one may be blocked by thousands.
-const maxBarred = 500
+const maxHidden = 500
 
-// barredOverhead and barredBytes estimate the size of a cache entry and of each account
+// entryOverhead and accountBytes estimate the size of a cache entry and of each account
 // in it.
 const (
-	barredOverhead = 192
-	barredBytes    = 64
+	entryOverhead = 192
+	accountBytes  = 64
 )
 
-func weighBarred(_ string, b barred) uint32 {
-	return uint32(barredOverhead + barredBytes*(len(b.ids[blocks])+len(b.ids[mutes])))
+func weighHidden(_ string, b hiddenSet) uint32 {
+	return uint32(entryOverhead + accountBytes*(len(b.ids[blocks])+len(b.ids[mutes])))
 }
 
-// Barred returns the authors hidden from the reader by a block in either direction.
+// Blocked returns the authors hidden from the reader by a block in either direction.
 //
 // Like Muted, it makes at most one call to the store, however many authors there are, and
 // none if this node owns the reader's slot and the reader is cached. An empty reader sees
 // everybody.
-func (s *Service) Barred(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
+func (s *Service) Blocked(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
 	return s.named(ctx, reader, authors, blocks)
 }
 
@@ -65,7 +65,7 @@ func (s *Service) Muted(ctx context.Context, reader string, authors []string) (m
 }
 
 // Hidden returns the accounts hidden from the reader by a block in either direction and, if
-// muted is set, those that they mute. It returns none if there are very many: ask Barred and
+// muted is set, those that they mute. It returns none if there are very many: ask Blocked and
 // Muted for single ones.
 func (s *Service) Hidden(ctx context.Context, reader string, muted bool) ([]string, error) {
 	if reader == "" {
@@ -84,17 +84,17 @@ func (s *Service) Hidden(ctx context.Context, reader string, muted bool) ([]stri
 
 // hidden returns all accounts that are hidden from a reader, from the cache if this node is
 // told of changes.
-func (s *Service) hidden(ctx context.Context, reader string) (barred, error) {
+func (s *Service) hidden(ctx context.Context, reader string) (hiddenSet, error) {
 	if !s.caches(ctx, reader) {
-		return s.allBarred(ctx, reader)
+		return s.allHidden(ctx, reader)
 	}
-	if b, ok := s.barred.Get(reader); ok {
+	if b, ok := s.hiddenCache.Get(reader); ok {
 		return b, nil
 	}
-	drops := s.barred.Drops(reader)
-	b, err := s.allBarred(ctx, reader)
+	drops := s.hiddenCache.Drops(reader)
+	b, err := s.allHidden(ctx, reader)
 	if err == nil {
-		s.barred.Put(reader, b, drops)
+		s.hiddenCache.Put(reader, b, drops)
 	}
 	return b, err
 }
@@ -126,17 +126,17 @@ func (s *Service) named(ctx context.Context, reader string, authors []string, k 
 	return found, nil
 }
 
-// allBarred reads all accounts that are hidden from a reader.
-func (s *Service) allBarred(ctx context.Context, reader string) (barred, error) {
-	of := func(family store.Family) store.Range { return schema.Of(family, reader, "", false, maxBarred+1) }
+// allHidden reads all accounts that are hidden from a reader.
+func (s *Service) allHidden(ctx context.Context, reader string) (hiddenSet, error) {
+	of := func(family store.Family) store.Range { return schema.Of(family, reader, "", false, maxHidden+1) }
 	found, err := schema.ScanEach(ctx, s.rows, of(schema.FamilyBlock), of(schema.FamilyBlockedBy), of(schema.FamilyMute))
 	if err != nil {
-		return barred{}, fmt.Errorf("read blocks of %s: %w", reader, err)
+		return hiddenSet{}, fmt.Errorf("read blocks of %s: %w", reader, err)
 	}
-	b := barred{ids: [kinds]map[string]struct{}{{}, {}}}
+	b := hiddenSet{ids: [kinds]map[string]struct{}{{}, {}}}
 	for i, k := range [...]kind{blocks, blocks, mutes} {
-		if len(found[i]) > maxBarred {
-			return barred{many: true}, nil
+		if len(found[i]) > maxHidden {
+			return hiddenSet{many: true}, nil
 		}
 		for _, id := range schema.Others(found[i]) {
 			b.ids[k][id] = struct{}{}

@@ -16,7 +16,7 @@ import (
 	"grapevine/store/replica"
 )
 
-// keeper is a cache of borrowed rows, as store.Loans describes it.
+// keeper is a cache of remote rows, as store.Subscriptions describes it.
 type keeper struct {
 	store *replica.Store
 
@@ -35,12 +35,12 @@ func newKeeper(s *replica.Store) *keeper { return &keeper{store: s, rows: map[st
 func (k *keeper) read(token string, of store.Key) (value string, cached bool, err error) {
 	ctx, request := session(store.Default, token)
 	request.Brief = true
-	borrowed := k.store.Borrowed(ctx, of.Slot)
+	cacheable := k.store.Subscribed(ctx, of.Slot)
 	version := k.store.Version(of.Slot, of.Family)
 	k.mu.Lock()
 	had := k.rows[of]
 	k.mu.Unlock()
-	if borrowed && had.version == version && version != 0 {
+	if cacheable && had.version == version && version != 0 {
 		return had.value, true, nil
 	}
 	rows, err := k.store.GetMany(ctx, []store.Key{of})
@@ -50,7 +50,7 @@ func (k *keeper) read(token string, of store.Key) (value string, cached bool, er
 	birth, _ := rows[0].Last()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if borrowed {
+	if cacheable {
 		k.rows[of] = kept{string(birth.Value), version}
 	}
 	return string(birth.Value), false, nil
@@ -83,9 +83,9 @@ func everywhere() context.Context {
 	return ctx
 }
 
-// borrowing runs a test in which the first of five nodes has cached a row as "first". Its source is
+// subscribing runs a test in which the first of five nodes has cached a row as "first". Its source is
 // the first of the owners.
-func borrowing(t *testing.T, options simnet.Options, test func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID)) {
+func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID)) {
 	t.Helper()
 	simulate(t, 5, options, func(c *cluster) {
 		k, owners, _ := c.away()
@@ -101,9 +101,9 @@ func borrowing(t *testing.T, options simnet.Options, test func(c *cluster, cache
 	})
 }
 
-func TestABorrowedRowIsRecalledBeforeItsChangeIsAcknowledged(t *testing.T) {
+func TestACachedRowIsInvalidatedBeforeItsChangeIsAcknowledged(t *testing.T) {
 	t.Parallel()
-	borrowing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 		for i := range 20 {
 			value := strconv.Itoa(i)
 			c.write(everywhere(), owners[i%3], put(k, value))
@@ -119,9 +119,9 @@ func TestABorrowedRowIsRecalledBeforeItsChangeIsAcknowledged(t *testing.T) {
 	})
 }
 
-func TestLoansCostNothingWithoutReadersAndOneRequestForMany(t *testing.T) {
+func TestSubscriptionsCostNothingWithoutReadersAndOneRequestForMany(t *testing.T) {
 	t.Parallel()
-	borrowing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 		if reads := c.readsBy(id(0), func() { time.Sleep(time.Minute) }); len(reads) > 0 {
 			t.Errorf("an idle node asks %v", reads)
 		}
@@ -138,12 +138,12 @@ func TestLoansCostNothingWithoutReadersAndOneRequestForMany(t *testing.T) {
 	})
 }
 
-func TestOnlyBriefReadsOfOneOwnerBorrow(t *testing.T) {
+func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 	t.Parallel()
-	borrowing(t, lan, func(c *cluster, _ *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, _ *keeper, k store.Key, owners []p2p.NodeID) {
 		for _, r := range []*store.Request{nil, {}, {Brief: true, Consistency: store.Quorum}} {
-			if c.on(id(0)).Borrowed(store.WithRequest(c.t.Context(), r), k.Slot) {
-				t.Errorf("%+v borrows", r)
+			if c.on(id(0)).Subscribed(store.WithRequest(c.t.Context(), r), k.Slot) {
+				t.Errorf("%+v uses a subscription", r)
 			}
 		}
 		if c.on(owners[0]).Version(k.Slot, k.Family) != 0 || c.on(id(0)).Version(k.Slot, k.Family) == 0 {
@@ -152,9 +152,9 @@ func TestOnlyBriefReadsOfOneOwnerBorrow(t *testing.T) {
 	})
 }
 
-func TestASessionBorrowsOnlyFromASourceThatHasItsWrites(t *testing.T) {
+func TestASessionUsesACacheOnlyIfItsSourceHasTheSessionsWrites(t *testing.T) {
 	t.Parallel()
-	borrowing(t, trusting, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, request := session(store.Default, "")
 		c.write(ctx, owners[1], put(k, "second"))
@@ -168,7 +168,7 @@ func TestASessionBorrowsOnlyFromASourceThatHasItsWrites(t *testing.T) {
 
 func TestWhatAnotherOwnerAnswersIsNotCached(t *testing.T) {
 	t.Parallel()
-	borrowing(t, trusting, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, _ := session(1, "")
 		c.write(ctx, owners[0], put(k, "second"))
@@ -184,7 +184,7 @@ func TestWhatAnotherOwnerAnswersIsNotCached(t *testing.T) {
 	})
 }
 
-func TestALoanSurvivesWhatBefallsItsSource(t *testing.T) {
+func TestASubscriptionSurvivesWhatBefallsItsSource(t *testing.T) {
 	t.Parallel()
 	for name, befall := range map[string]func(*cluster, p2p.NodeID){
 		"hangs":    (*cluster).hang,
@@ -200,7 +200,7 @@ func TestALoanSurvivesWhatBefallsItsSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			borrowing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+			subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 				befall(c, owners[0])
 				c.write(c.t.Context(), owners[1], put(k, "second"))
 				time.Sleep(100 * time.Millisecond) // for the third copy
@@ -218,7 +218,7 @@ func TestALoanSurvivesWhatBefallsItsSource(t *testing.T) {
 
 func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	t.Parallel()
-	borrowing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 		c.serves(c.fill(50, "so that the others are known to be quick"))
 		c.net.SetLink(owners[0], id(0), simnet.Conditions{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
 		cache.keeps(t, "", k, "first")
@@ -228,16 +228,16 @@ func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	})
 }
 
-func TestWhoMissesTooManyRecallsStartsAfresh(t *testing.T) {
+func TestWhoMissesTooManyInvalidationsStartsAfresh(t *testing.T) {
 	t.Parallel()
-	borrowing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
 		c.write(everywhere(), owners[1], put(k, "second"))
-		c.on(owners[0]).RecallMany()
+		c.on(owners[0]).InvalidateMany()
 		cache.keeps(t, "", k, "second")
 	})
 }
 
-func TestNothingIsBorrowedFromEarlierBuilds(t *testing.T) {
+func TestNothingIsCachedFromEarlierBuilds(t *testing.T) {
 	t.Parallel()
 	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
 		cache, k := newKeeper(c.on(other)), key(slot, "k")
@@ -287,7 +287,7 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 				}
 			}).Wait()
 		}
-		s.calm()
+		s.idle()
 		for _, k := range ks {
 			want := c.value(c.t.Context(), c.running()[0].id, k)
 			all(func(cache *keeper) {

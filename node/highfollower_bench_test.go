@@ -75,7 +75,7 @@ func idles(b *testing.B, n *node.Node) {
 
 // BenchmarkAPostTo100000Followers measures the time until a post is acknowledged, until a
 // follower's home shows it, and until the fan-out is idle: with pushes to all followers,
-// and with a broad author, who becomes broad by the first post.
+// and with a high-follower author, who becomes high-follower by the first post.
 func BenchmarkAPostTo100000Followers(b *testing.B) {
 	for _, c := range []struct {
 		name         string

@@ -11,11 +11,11 @@ import (
 	"grapevine/store"
 )
 
-// Elsewhere returns the mutations that make a post which was written elsewhere, in the slot of
+// Imported returns the mutations that make a post which was written elsewhere, in the slot of
 // its author. P has its id, author, text, visibility and what it replies to; called has the ids
 // of the users whom texts call, by their names. The post keeps its time, and nobody is told of
 // it. The error is Invalid if a post cannot be like this.
-func Elsewhere(p social.Post, called map[string]string, now time.Time) ([]store.Mutation, error) {
+func Imported(p social.Post, called map[string]string, now time.Time) ([]store.Mutation, error) {
 	p.Text = text.Lines(p.Text)
 	if err := validate(social.NewPost{Text: p.Text, Visibility: p.Visibility}); err != nil {
 		return nil, err

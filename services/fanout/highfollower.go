@@ -11,8 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// An author with more than Config.PushLimit followers becomes broad. First every follower
-// gets a merged row, which makes homes include the author's posts when they are read.
+// An author with more than Config.PushLimit followers becomes a high-follower author. First every
+// follower gets a merged row, which makes homes include the author's posts when they are read.
 // Then the author is marked, and later posts are no longer written to homes. DESIGN.md
 // explains why no post is lost in between.
 
@@ -28,7 +28,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, a schema.Au
 	if err != nil {
 		return err
 	}
-	if r.broad != 0 && (entry || social.TimeOf(id).After(r.broad.Time())) {
+	if r.highFollower != 0 && (entry || social.TimeOf(id).After(r.highFollower.Time())) {
 		return nil // merged when homes are read, and never pushed
 	}
 	readers := 0
@@ -46,7 +46,7 @@ func (d *derivation) deliver(ctx context.Context, author, id string, a schema.Au
 		err = visit(r.followers[i])
 	}
 	if errors.Is(err, errTooMany) {
-		return d.broaden(ctx, author)
+		return d.markHighFollower(ctx, author)
 	}
 	return err
 }
@@ -76,18 +76,18 @@ func (d *derivation) address(ctx context.Context, author, id string, readers []s
 	return d.add(ctx, present(schema.Direct(author, id), false))
 }
 
-// broad returns the row that marks an author as broad, or an empty row.
-func (d *derivation) broad(author string) (crdt.Row, error) {
-	row, err := d.rows.Get(d.reads, schema.Broad(author))
+// highFollower returns the row that marks an author as high-follower, or an empty row.
+func (d *derivation) highFollower(author string) (crdt.Row, error) {
+	row, err := d.rows.Get(d.reads, schema.HighFollower(author))
 	if errors.Is(err, store.ErrNotFound) {
 		return crdt.Row{}, nil
 	}
 	return row, err
 }
 
-// broaden makes an author broad. It writes the merged rows of all followers, and sets the
+// markHighFollower makes an author a high-follower author. It writes the merged rows of all followers, and sets the
 // mark once these are acknowledged.
-func (d *derivation) broaden(ctx context.Context, author string) error {
+func (d *derivation) markHighFollower(ctx context.Context, author string) error {
 	err := d.each(schema.FamilyFollower, schema.User(author), func(e store.Entry) error {
 		return d.add(ctx, present(schema.Merged(schema.Other(e.Key), author), true))
 	})
@@ -97,13 +97,13 @@ func (d *derivation) broaden(ctx context.Context, author string) error {
 	if err != nil {
 		return err
 	}
-	return d.add(ctx, present(schema.Broad(author), true))
+	return d.add(ctx, present(schema.HighFollower(author), true))
 }
 
-// broadened adds the merged rows that followers of a broad author lack, since the node
+// markedHighFollower adds the merged rows that followers of a high-follower author lack, since the node
 // that set the mark may not have known all of them. If the author's account is gone, it
 // removes the mark.
-func (d *derivation) broadened(ctx context.Context, author string, stands bool) error {
+func (d *derivation) markedHighFollower(ctx context.Context, author string, stands bool) error {
 	if !stands {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (d *derivation) broadened(ctx context.Context, author string, stands bool) 
 		return err
 	}
 	if gone {
-		return d.add(ctx, present(schema.Broad(author), false))
+		return d.add(ctx, present(schema.HighFollower(author), false))
 	}
 	for after := ""; ; {
 		followers, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyFollower, author, after, false, pageRows))
@@ -137,7 +137,7 @@ func (d *derivation) broadened(ctx context.Context, author string, stands bool) 
 }
 
 // merged makes a merged row match the reader's own rows: it exists while the reader
-// follows a broad author. It removes a row that arrived after the follow had ended, and
+// follows a high-follower author. It removes a row that arrived after the follow had ended, and
 // restores one that was removed with an earlier follow.
 func (d *derivation) merged(ctx context.Context, reader, author string, stands bool) error {
 	following := schema.Following(reader, author)
@@ -154,8 +154,8 @@ func (d *derivation) merged(ctx context.Context, reader, author string, stands b
 	if err != nil {
 		return err
 	}
-	broad, err := d.broad(author)
-	if err != nil || !broad.Exists() {
+	highFollower, err := d.highFollower(author)
+	if err != nil || !highFollower.Exists() {
 		return err
 	}
 	return d.add(ctx, present(schema.Merged(reader, author), true))
@@ -179,7 +179,7 @@ func (d *derivation) unmerge(ctx context.Context, reader, author string, follows
 
 // fillHome adds the newest posts of an author to the home of a new follower, or removes
 // all when the follow ends. It is derived from the follower row, which lies in the same
-// slot as the posts and the mark of a broad author: whichever arrives last finds the
+// slot as the posts and the mark of a high-follower author: whichever arrives last finds the
 // others.
 //
 // If the work may be a repetition, home entries older than the follow are written again.
@@ -199,11 +199,11 @@ func (d *derivation) fillHome(ctx context.Context, author, follower string, foll
 	if !follow.Exists() {
 		return d.clearHome(ctx, author, follower)
 	}
-	broad, err := d.broad(author)
+	highFollower, err := d.highFollower(author)
 	if err != nil {
 		return err
 	}
-	if broad.Exists() {
+	if highFollower.Exists() {
 		return d.add(ctx, present(schema.Merged(follower, author), true))
 	}
 	newest, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyAuthorPost, author, "", true, d.backfill))
