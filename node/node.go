@@ -18,7 +18,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/node/config"
-	"grapevine/node/http1"
+	"grapevine/node/front/gateway"
 	"grapevine/node/httpapi"
 	"grapevine/node/ops/operator"
 	"grapevine/node/ops/trace"
@@ -150,11 +150,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.startFanout(metrics); err != nil {
 		return err
 	}
-	compressor, err := httpapi.NewCompressor()
-	if err != nil {
-		return fmt.Errorf("compression: %w", err)
-	}
-	n.cached = cachesOf(accounts, relations, texts, timelines, n.fanout, compressor)
+	n.cached = cachesOf(accounts, relations, texts, timelines, n.fanout)
 	if err := metrics.Register(n.cached); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
@@ -180,6 +176,13 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return err
 	}
+	gw, err := gateway.New(gateway.Config{
+		Users: accounts, OperatorToken: n.deps.Secret.OperatorToken(), MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
+		Log: n.log, Tracer: n.tracer, Metrics: metrics,
+	})
+	if err != nil {
+		return err
+	}
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: texts, Timelines: timelines, Previews: pages,
 		Moderation: moderators, Security: accounts, Channels: inbox,
@@ -198,12 +201,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Takeout:       archives,
 		Insights:      n.startInsights(),
 		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
-		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(), OperatorToken: n.deps.Secret.OperatorToken(),
+		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
 		ChangeKeys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)),
 		SealKey:    n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
 		Log: n.log, Metrics: metrics, Process: n.deps.Process,
-		MaxInFlight: n.cfg.MaxInFlight, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
-		TrustedProxies: n.cfg.Proxies(), Tracer: n.tracer, Compressor: compressor,
+		Gateway: gw, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
 	}
 	if err := n.followLogIns(); err != nil {
 		return err
@@ -371,20 +373,19 @@ func (n *Node) Left() bool {
 // admin, it alone answers operators. At the end, the node first drains; see linger. It then
 // waits for requests in flight.
 func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
-	full := httpapi.Server(http.HandlerFunc(n.answer), n.log)
+	server := gateway.Server(http.HandlerFunc(n.answer), n.log)
 	sparing := &sparingListener{Listener: api, log: n.log, room: n.deps.Room, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
-	full.ConnState = sparing.track
+	server.ConnState = sparing.track
 	listeners := []net.Listener{api}
 	if admin != nil {
 		listeners = append(listeners, admin)
-		full.BaseContext = func(l net.Listener) context.Context {
+		server.BaseContext = func(l net.Listener) context.Context {
 			if l.Addr() == admin.Addr() {
 				return context.Background()
 			}
-			return httpapi.Apart(context.Background(), n.deps.Admin)
+			return httpapi.PublicListener(context.Background(), n.deps.Admin)
 		}
 	}
-	server := http1.New(full, httpapi.IsOrdinary)
 	failed := make(chan error, len(listeners))
 	var serving sync.WaitGroup
 	serving.Go(func() { failed <- server.Serve(sparing) })

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
 
@@ -103,7 +104,7 @@ func TestActsOnTheClusterNeedTheOperator(t *testing.T) {
 func TestAnAPIWithoutAnOperatorTokenHasNoOperator(t *testing.T) {
 	t.Parallel()
 	w := &world{}
-	a, _ := newAPI(t, func(c *Config) { c.Faults, c.OperatorToken = fakeCluster{w}, "" })
+	a, _ := newAPI(t, func(c *Config) { c.Faults = fakeCluster{w} }, func(c *gateway.Config) { c.OperatorToken = "" })
 	if rec := send(a, "POST", "/v1/unsafe/faults", `{"block":[]}`, "Authorization", "Bearer "); rec.Code != 401 {
 		t.Errorf("status %d", rec.Code)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/store"
 	"grapevine/store/archive"
 )
@@ -90,39 +91,39 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 	a.huma.OpenAPI().AddOperation(&op)
 	a.mux.HandleFunc(op.Method+" "+op.Path, func(_ http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
-		if f := x.identify(need, r.Header.Get("Authorization")); f != nil {
-			writeFault(x, f)
+		if err := x.identify(need); err != nil {
+			x.Fail(err)
 			return
 		}
 		err := h(x)
 		switch {
 		case err == nil:
-		case x.status != 0:
-			a.Log.Warn("a stream broke off", "request", x.id, "path", op.Path, "error", err)
+		case x.Status() != 0:
+			a.Log.Warn("a stream broke off", "request", x.ID(), "path", op.Path, "error", err)
 			panic(http.ErrAbortHandler) // a cut connection shows the client that the reply is incomplete
 		default:
-			writeFault(x, x.faultOf(err))
+			x.Fail(err)
 		}
 	})
 }
 
 func (a *api) backup(x *exchange) error {
 	query := x.r.URL.Query()
-	partitions, f := readPartitions(query.Get("partitions"))
-	if f != nil {
-		return f
+	partitions, err := readPartitions(query.Get("partitions"))
+	if err != nil {
+		return err
 	}
-	asIs, f := readBool(query, "as_is")
-	if f != nil {
-		return f
+	asIs, err := readBool(query, "as_is")
+	if err != nil {
+		return err
 	}
-	files, f := readBool(query, "files")
-	if f != nil {
-		return f
+	files, err := readBool(query, "files")
+	if err != nil {
+		return err
 	}
-	// There is no timeout for the whole backup: pacedWriter has one for each write.
+	// There is no timeout for the whole backup: there is one for each write.
 	ctx := context.WithoutCancel(x.r.Context())
-	w := x.pace()
+	w := x.Pace()
 	x.Header().Set("Content-Type", archive.MediaType)
 	for _, p := range partitions {
 		if err := a.Backups.Backup(ctx, w, p, asIs, files); err != nil {
@@ -133,23 +134,23 @@ func (a *api) backup(x *exchange) error {
 }
 
 // readBool parses a boolean query parameter, false by default.
-func readBool(query url.Values, name string) (bool, *fault) {
+func readBool(query url.Values, name string) (bool, error) {
 	switch query.Get(name) {
 	case "", "false":
 		return false, nil
 	case "true":
 		return true, nil
 	}
-	return false, newFault(invalid, name, "must be true or false")
+	return false, gateway.NewError(gateway.Invalid, name, "must be true or false")
 }
 
 // readPartitions parses partition ids separated by commas.
-func readPartitions(list string) ([]store.Partition, *fault) {
+func readPartitions(list string) ([]store.Partition, error) {
 	var out []store.Partition
 	for id := range strings.SplitSeq(list, ",") {
 		n, err := strconv.ParseUint(id, 10, 16)
 		if err != nil || len(out) == store.Slots {
-			return nil, newFault(invalid, "partitions", "must be the ids of partitions, separated by commas")
+			return nil, gateway.NewError(gateway.Invalid, "partitions", "must be the ids of partitions, separated by commas")
 		}
 		out = append(out, store.Partition(n))
 	}
@@ -158,17 +159,17 @@ func readPartitions(list string) ([]store.Partition, *fault) {
 
 func (a *api) restore(x *exchange) error {
 	query := x.r.URL.Query()
-	resume, f := readBool(query, "resume")
-	if f != nil {
-		return f
+	resume, err := readBool(query, "resume")
+	if err != nil {
+		return err
 	}
 	only := query.Get("only")
 	if only != "" && only != client.RestoreResults && only != client.RestoreCauses {
-		return newFault(invalid, "only", "must be results or causes")
+		return gateway.NewError(gateway.Invalid, "only", "must be results or causes")
 	}
-	block, f := x.readBlock()
-	if f != nil {
-		return f
+	block, err := x.readBlock()
+	if err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.r.Context()), restoreTime)
 	defer cancel()
@@ -182,15 +183,16 @@ func (a *api) restore(x *exchange) error {
 
 // readBlock reads the body of a restore request, which may be larger than others and is
 // binary.
-func (x *exchange) readBlock() ([]byte, *fault) {
-	x.readBefore(x.start.Add(stall))
-	block, err := io.ReadAll(http.MaxBytesReader(x.ResponseWriter, x.r.Body, archive.MaxFrame))
+func (x *exchange) readBlock() (block []byte, err error) {
+	err = x.Upload(archive.MaxFrame, func(body io.Reader) (err error) {
+		block, err = io.ReadAll(body)
+		return err
+	})
 	if err != nil {
-		return nil, x.bodyFault(err)
+		return nil, err
 	}
-	x.received()
 	if len(block) == 0 {
-		return nil, newFault(invalid, "body", "must be a block of an archive")
+		return nil, gateway.NewError(gateway.Invalid, "body", "must be a block of an archive")
 	}
 	return block, nil
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -41,7 +42,7 @@ func (f fakeBackups) Restore(ctx context.Context, block []byte, _ bool, _ string
 func serveOperator(t *testing.T, a *api) *client.Client {
 	t.Helper()
 	s := httptest.NewUnstartedServer(a)
-	s.Config = Server(a, a.Log)
+	s.Config = gateway.Server(a, a.Log)
 	s.Start()
 	t.Cleanup(s.Close)
 	return client.New(s.URL, client.WithToken(opToken))

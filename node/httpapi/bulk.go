@@ -3,11 +3,13 @@ package httpapi
 import (
 	"context"
 	"io"
+	"math"
 	"net/http"
 	"reflect"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
 
@@ -53,41 +55,39 @@ func (a *api) bulkRoutes() {
 
 func (a *api) bulk(x *exchange) error {
 	query := x.r.URL.Query()
-	ids, f := readBool(query, "ids")
-	if f != nil {
-		return f
+	ids, err := readBool(query, "ids")
+	if err != nil {
+		return err
 	}
 	source := query.Get("source")
 	if len(source) > maxSource {
-		return newFault(invalid, "source", "must have at most 128 bytes")
+		return gateway.NewError(gateway.Invalid, "source", "must have at most 128 bytes")
 	}
-	connection := http.NewResponseController(x.ResponseWriter)
+	connection := http.NewResponseController(x)
 	_ = connection.EnableFullDuplex() // HTTP/2 always is; tests have no connection
-	out := x.pace()
+	out := x.Pace()
 	x.Header().Set("Content-Type", ndjson)
-	body := &pacedReader{x: x, from: x.r.Body}
-	done, err := a.Bulk.Take(context.WithoutCancel(x.r.Context()), body, source, ids, func(lines []social.BulkLine) error {
+	report := func(lines []social.BulkLine) error {
 		for _, l := range lines {
 			if err := encodeJSON(out, l); err != nil {
 				return err
 			}
 		}
 		if len(lines) > 0 {
-			_ = connection.Flush() // the next write tells of an error
+			_ = connection.Flush() // the next write reports an error
 		}
 		return nil
-	})
-	if body.failed != nil {
-		err = x.bodyFault(body.failed)
 	}
+	var done social.BulkDone
+	err = x.Upload(math.MaxInt64, func(body io.Reader) (err error) {
+		done, err = a.Bulk.Take(context.WithoutCancel(x.r.Context()), body, source, ids, report)
+		return err
+	})
 	if err != nil {
-		if x.status == 0 {
-			x.Header().Set("Connection", "close") // the rest of the body is not read
-		}
 		if done.Lines == 0 {
 			return err
 		}
-		done.Detail = x.faultOf(err).Detail
+		done.Detail = x.Classify(err).Detail
 	}
 	return encodeJSON(out, done)
 }

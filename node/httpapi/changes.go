@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -104,14 +105,14 @@ type followed struct {
 	brief  bool
 }
 
-func readFollowed(r *http.Request) (f followed, _ *fault) {
+func readFollowed(r *http.Request) (f followed, _ error) {
 	query := r.URL.Query()
 	f.after = cmp.Or(r.Header.Get(client.HeaderLastEventID), query.Get("after"))
 	if named := strings.Join(query["types"], ","); named != "" {
 		f.filter.Types = strings.Split(named, ",")
 	}
 	for name, value := range map[string]*bool{"direct": &f.filter.Direct, "brief": &f.brief} {
-		var wrong *fault
+		var wrong error
 		if *value, wrong = readBool(query, name); wrong != nil {
 			return f, wrong
 		}
@@ -122,22 +123,22 @@ func readFollowed(r *http.Request) (f followed, _ *fault) {
 	case "now":
 		f.once = true
 	default:
-		return f, newFault(invalid, "until", "must be now, or left out")
+		return f, gateway.NewError(gateway.Invalid, "until", "must be now, or left out")
 	}
 	return f, nil
 }
 
 // changes serves the change feed.
 func (a *api) changes(x *exchange) error {
-	asked, f := readFollowed(x.r)
-	if f != nil {
-		return f
+	asked, err := readFollowed(x.r)
+	if err != nil {
+		return err
 	}
 	asked.filter.Public = x.key.Public
 	reader, err := a.Changes.Open(asked.after, asked.filter, asked.group)
 	switch {
 	case errors.Is(err, changes.ErrCursor):
-		return newFault(badRequest, "after", "is no cursor of this feed; send the last one that you got, or beginning")
+		return gateway.NewError(gateway.BadRequest, "after", "is no cursor of this feed; send the last one that you got, or beginning")
 	case errors.Is(err, changes.ErrDraining):
 		return store.ErrUnavailable
 	case err != nil:
@@ -172,7 +173,7 @@ func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) 
 			return err
 		}
 		if err := out.write(lines); err != nil {
-			x.api.Log.Debug("a reader of changes takes no more", "request", x.id, "error", err)
+			x.api.Log.Debug("a reader of changes takes no more", "request", x.ID(), "error", err)
 			out.close("")
 			return nil
 		}
@@ -211,7 +212,7 @@ func newLineWriter(x *exchange, brief bool) (w *lineWriter, err error) {
 		h.Set("Content-Type", ndjson)
 	}
 	h.Set("X-Accel-Buffering", "no") // a buffering proxy would delay lines
-	keepLittle(x.r)
+	x.LimitSendBuffer()
 	return w, nil
 }
 
@@ -255,7 +256,7 @@ func (w *lineWriter) write(all []social.Change) error {
 			b = append(b, '\n')
 		}
 	}
-	for piece := range slices.Chunk(b, unsent) { // each piece has its own deadline
+	for piece := range slices.Chunk(b, gateway.StreamBuffer) { // each piece has its own deadline
 		if err := w.events.send(piece); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/http1"
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
 
@@ -25,7 +25,7 @@ func serve(t *testing.T, change func(*Config)) (*client.Client, *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := http1.New(Server(a, a.Log), IsOrdinary)
+	s := gateway.Server(a, a.Log)
 	go s.Serve(l)
 	t.Cleanup(func() { s.Shutdown(context.Background()) })
 	c := client.New("http://"+l.Addr().String(), client.WithToken(aliceToken))

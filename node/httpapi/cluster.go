@@ -59,7 +59,7 @@ func (a *api) clusterRoutes() {
 	}, func(ctx context.Context, in *struct {
 		Digest bool `query:"digest" doc:"Include a digest of each local partition's rows, which reads all of them."`
 	}) (*pageReply[client.Partition], error) {
-		operates := exchangeOf(ctx).operates()
+		operates := exchangeOf(ctx).IsOperator()
 		ps, err := a.Cluster.Partitions(ctx, in.Digest && operates)
 		if !operates {
 			for i := range ps {
@@ -75,7 +75,7 @@ func (a *api) clusterRoutes() {
 		Security:    forOperatorsMore,
 	}, func(ctx context.Context, _ *struct{}) (*healthReply, error) {
 		h := a.Cluster.Health(ctx)
-		if !exchangeOf(ctx).operates() {
+		if !exchangeOf(ctx).IsOperator() {
 			for i := range h.Transfers {
 				h.Transfers[i] = outlineTransfer(h.Transfers[i])
 			}
@@ -136,7 +136,7 @@ func (a *api) inspectRoutes() {
 		Security:    forOperatorsMore,
 	}, func(ctx context.Context, _ *struct{}) (*loadReply, error) {
 		l, err := a.Inspector.Load(ctx)
-		if !exchangeOf(ctx).operates() {
+		if !exchangeOf(ctx).IsOperator() {
 			l.Hot.Keys, l.Hot.Partitions = []client.HotKey{}, []client.HotPartition{}
 		}
 		return &loadReply{l}, err
@@ -150,7 +150,7 @@ func (a *api) inspectRoutes() {
 	}, func(ctx context.Context, in *struct {
 		ID string `path:"id" maxLength:"128" doc:"The id of a user or post, an @name, or a pair joined by a colon: POST:READER, FOLLOWER:FOLLOWEE."`
 	}) (*explainReply, error) {
-		if exchangeOf(ctx).operates() {
+		if exchangeOf(ctx).IsOperator() {
 			e, err := a.Inspector.Explain(ctx, in.ID)
 			return &explainReply{e}, err
 		}
@@ -255,7 +255,7 @@ func (a *api) planRoutes() {
 		Weight []string `query:"weight,explode" maxItems:"100" doc:"NODE:WEIGHT sets a new weight."`
 		Zone   []string `query:"zone,explode" maxItems:"100" doc:"NODE:ZONE sets a new zone; empty for none."`
 	}) (*planReply, error) {
-		p, err := a.Cluster.Plan(ctx, client.Changes{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).operates())
+		p, err := a.Cluster.Plan(ctx, client.Changes{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).IsOperator())
 		return &planReply{p}, err
 	})
 }

@@ -69,7 +69,7 @@ func (x *exchange) serveFile(id string, file io.ReadSeeker) error {
 		x.r.Header.Del("Range") // several at once may be answered with the whole
 	}
 	content := &watchedContent{watched{Reader: file}, file}
-	reply := &fileReply{exchange: x, body: x.pace()}
+	reply := &fileReply{exchange: x, body: x.Pace()}
 	http.ServeContent(reply, x.r, "", time.Time{}, content)
 	switch {
 	case content.failed == nil:
@@ -112,7 +112,7 @@ func (c *watched) Read(b []byte) (int, error) {
 // fileReply is a reply without a deadline as a whole. Its header waits for the first bytes.
 type fileReply struct {
 	*exchange
-	body   *pacedWriter
+	body   io.Writer
 	status int   // that waits; 0 for none
 	lost   error // of a failed write
 }
@@ -155,14 +155,9 @@ func (r *fileReply) ReadFrom(from io.Reader) (n int64, err error) {
 			return n, err
 		}
 	case *os.File:
-		if connection, ok := r.ResponseWriter.(io.ReaderFrom); ok && r.r.TLS == nil {
-			r.begin()
-			r.writeBefore(time.Now().Add(stall))
-			n, r.lost = connection.ReadFrom(from)
-			r.writeBefore(time.Time{})
-			r.written += n
-			return n, r.lost
-		}
+		r.begin()
+		n, r.lost = r.SendFile(limited)
+		return n, r.lost
 	}
 	return io.Copy(struct{ io.Writer }{r}, from)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
 
@@ -51,7 +52,7 @@ func (p *pipes) dial(context.Context, string, string) (net.Conn, error) {
 // servePipes serves an API in memory, over HTTP/1.1 and unencrypted HTTP/2.
 func servePipes(t *testing.T, h http.Handler) *pipes {
 	p := &pipes{dialed: make(chan net.Conn), closed: make(chan struct{})}
-	server := Server(h, h.(*api).Log)
+	server := gateway.Server(h, h.(*api).Log)
 	server.Protocols = new(http.Protocols)
 	server.Protocols.SetHTTP1(true)
 	server.Protocols.SetUnencryptedHTTP2(true)
@@ -71,12 +72,12 @@ func TestAClientThatStopsSendingIsAnsweredAndLetGo(t *testing.T) {
 		status          int
 		within          time.Duration
 	}{
-		{"POST /v1/posts", "", 408, bodyTime},
-		{"POST /v1/posts", "Grapevine-Session: none\r\n", 400, restTime},
-		{"POST /docs", "", 405, bodyTime},
-		{"POST /v1/nothing", "", 404, restTime},
-		{"POST /v1/users/@alice/import", "", 401, restTime},
-		{"POST /v1/users/@alice/import", "Authorization: Bearer " + aliceToken + "\r\n", 408, stall},
+		{"POST /v1/posts", "", 408, 5 * time.Second},
+		{"POST /v1/posts", "Grapevine-Session: none\r\n", 400, time.Second},
+		{"POST /docs", "", 405, 5 * time.Second},
+		{"POST /v1/nothing", "", 404, time.Second},
+		{"POST /v1/users/@alice/import", "", 401, time.Second},
+		{"POST /v1/users/@alice/import", "Authorization: Bearer " + aliceToken + "\r\n", 408, gateway.StallTimeout},
 	} {
 		t.Run(fmt.Sprint(c.request, " ", c.status), func(t *testing.T) {
 			t.Parallel()
@@ -96,7 +97,7 @@ func TestAClientThatStopsSendingIsAnsweredAndLetGo(t *testing.T) {
 				if took := time.Since(began); resp.StatusCode != c.status || took > c.within {
 					t.Errorf("status %d after %s, want %d within %s", resp.StatusCode, took, c.status, c.within)
 				}
-				if _, err := io.Copy(io.Discard, in); err != nil || time.Since(began) > c.within+2*restTime {
+				if _, err := io.Copy(io.Discard, in); err != nil || time.Since(began) > c.within+2*time.Second {
 					t.Errorf("the connection ended after %s: %v", time.Since(began), err)
 				}
 			})
@@ -112,7 +113,7 @@ func (f slowTakeout) Import(ctx context.Context, r io.Reader, who social.Identit
 	if _, err := io.ReadFull(r, make([]byte, 1)); err != nil {
 		return social.Imported{}, err
 	}
-	time.Sleep(2 * stall)
+	time.Sleep(2 * gateway.StallTimeout)
 	return f.fakeTakeout.Import(ctx, r, who, ref, kind)
 }
 
@@ -121,7 +122,7 @@ func (f slowTakeout) Export(_ context.Context, w io.Writer, _ social.Identity, _
 		if _, err := io.WriteString(w, strings.Repeat("x", 10_000)); err != nil {
 			return err
 		}
-		time.Sleep(2 * stall)
+		time.Sleep(2 * gateway.StallTimeout)
 	}
 	return nil
 }

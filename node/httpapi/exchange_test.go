@@ -4,23 +4,21 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"reflect"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"grapevine/crdt/causal"
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -45,7 +43,7 @@ func TestAWriteTellsItsCopiesAndTheSessionShowsIt(t *testing.T) {
 	}
 }
 
-func TestARequestCarriesItsWishesToTheStore(t *testing.T) {
+func TestARequestCarriesItsOptionsToTheStore(t *testing.T) {
 	t.Parallel()
 	a, w := newAPI(t, nil)
 	for query, want := range map[string]int{"": store.Default, "?durability=1": 1, "?durability=2": 2, "?durability=3": 3, "?durability=all": store.All} {
@@ -66,28 +64,6 @@ func TestAPostCarriesItsIdempotencyKey(t *testing.T) {
 	send(a, "POST", "/v1/posts", `{"text":"hi","reply_to":"`+postID+`","visibility":"followers"}`, header...)
 	if want := (social.NewPost{Text: "hi", ReplyTo: postID, Visibility: social.Followers, Key: "k-1"}); !reflect.DeepEqual(w.new, want) {
 		t.Errorf("the service got %+v, want %+v", w.new, want)
-	}
-}
-
-func TestAMalformedSessionTokenIsRefused(t *testing.T) {
-	t.Parallel()
-	a, _ := newAPI(t, nil)
-	rec := send(a, "GET", "/v1/users", "", "Grapevine-Session", "nonsense")
-	if p := problemOf(t, rec); rec.Code != 400 || p.Field != "Grapevine-Session" {
-		t.Errorf("status %d, problem %+v", rec.Code, p)
-	}
-}
-
-func TestRequestIDsAreEchoedOrMade(t *testing.T) {
-	t.Parallel()
-	a, _ := newAPI(t, nil)
-	if got := send(a, "GET", "/healthz", "", "X-Request-Id", "abc-1").Header().Get("X-Request-Id"); got != "abc-1" {
-		t.Errorf("a good id became %q", got)
-	}
-	for _, bad := range []string{"", "a b", strings.Repeat("x", 65), "\x01"} {
-		if got := send(a, "GET", "/healthz", "", "X-Request-Id", bad).Header().Get("X-Request-Id"); got == bad || got == "" {
-			t.Errorf("the id %q was kept", bad)
-		}
 	}
 }
 
@@ -119,7 +95,7 @@ func TestABodyHasABound(t *testing.T) {
 
 func TestABusyNodeRefusesAllButProbes(t *testing.T) {
 	t.Parallel()
-	a, w := newAPI(t, func(c *Config) { c.MaxInFlight = 1 })
+	a, w := newAPI(t, nil, func(c *gateway.Config) { c.MaxInFlight = 1 })
 	entered, leave := make(chan struct{}), make(chan struct{})
 	w.act = func(context.Context) error {
 		close(entered)
@@ -145,44 +121,6 @@ func TestABusyNodeRefusesAllButProbes(t *testing.T) {
 	}
 }
 
-func TestBodiesThatAreSlowToComeDoNotKeepOutReaders(t *testing.T) {
-	t.Parallel()
-	a, _ := newAPI(t, func(c *Config) { c.MaxInFlight = 1 })
-	body, slow := io.Pipe()
-	var writer sync.WaitGroup
-	writer.Go(func() {
-		r := httptest.NewRequest("POST", "/v1/posts", body)
-		a.ServeHTTP(httptest.NewRecorder(), r)
-	})
-	if _, err := slow.Write([]byte("{")); err != nil { // returns when it is being read
-		t.Fatal(err)
-	}
-	if rec := send(a, "GET", "/v1/users/@alice", ""); rec.Code != 200 {
-		t.Errorf("a reader: status %d", rec.Code)
-	}
-	if rec := send(a, "POST", "/v1/posts", `{"text":"x"}`, asAlice...); rec.Code != 503 || problemOf(t, rec).Kind() != "overloaded" {
-		t.Errorf("a second writer: status %d", rec.Code)
-	}
-	_ = slow.Close() // never fails
-	writer.Wait()
-	if rec := send(a, "POST", "/v1/posts", `{"text":"x"}`, asAlice...); rec.Code != 201 {
-		t.Errorf("when it is over: status %d", rec.Code)
-	}
-}
-
-func TestARequestEndsInItsTime(t *testing.T) {
-	t.Parallel()
-	a, w := newAPI(t, func(c *Config) { c.Timeout = time.Millisecond })
-	w.act = func(ctx context.Context) error {
-		<-ctx.Done()
-		return ctx.Err()
-	}
-	rec := send(a, "GET", "/v1/users/@alice", "")
-	if p := problemOf(t, rec); rec.Code != 503 || p.Kind() != "unavailable" {
-		t.Errorf("status %d, problem %+v", rec.Code, p)
-	}
-}
-
 func TestAPanicIsAnInternalErrorWithoutDetail(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
@@ -196,24 +134,9 @@ func TestAPanicIsAnInternalErrorWithoutDetail(t *testing.T) {
 	if !strings.Contains(log.String(), "secret detail") || !strings.Contains(log.String(), "r-7") {
 		t.Errorf("the log does not tell what happened: %s", log.String())
 	}
-	if a.admission.inside != 0 {
+	if metric(t, a, "grapevine_http_requests_in_flight") != 0 {
 		t.Error("the request still counts as being served")
 	}
-}
-
-func TestAPanicAfterTheHeaderCutsTheConnection(t *testing.T) {
-	t.Parallel()
-	a, _ := newAPI(t, nil)
-	a.mux.HandleFunc("GET /v1/half", func(w http.ResponseWriter, _ *http.Request) {
-		w.Write([]byte("half"))
-		panic("late")
-	})
-	defer func() {
-		if p := recover(); p != http.ErrAbortHandler {
-			t.Errorf("recovered %v, want http.ErrAbortHandler", p)
-		}
-	}()
-	send(a, "GET", "/v1/half", "")
 }
 
 func TestMetricsAreByRouteNotByPath(t *testing.T) {
@@ -235,15 +158,6 @@ func TestMetricsAreByRouteNotByPath(t *testing.T) {
 	}
 	if strings.Contains(text, "alice") {
 		t.Error("a path became a label")
-	}
-}
-
-func TestMetricsRegisteredTwiceAreAnError(t *testing.T) {
-	t.Parallel()
-	a, _ := newAPI(t, nil)
-	var already prometheus.AlreadyRegisteredError
-	if _, err := New(a.Config); !errors.As(err, &already) {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -290,33 +204,79 @@ func readinessOf(t *testing.T, rec *httptest.ResponseRecorder) client.Readiness 
 	return r
 }
 
-func TestAServerBoundsHeaders(t *testing.T) {
+func TestTheTokensOfParallelRepliesAreSentTogether(t *testing.T) {
 	t.Parallel()
-	a, _ := newAPI(t, nil)
-	s := httptest.NewUnstartedServer(nil)
-	s.Config = Server(a, a.Log)
-	s.Start()
-	defer s.Close()
-	r, err := http.NewRequest("GET", s.URL+"/healthz", nil)
-	if err != nil {
-		t.Fatal(err)
+	var tokens []string
+	for p := range store.Partition(3) {
+		var r store.Request
+		r.Record(store.Receipt{Partition: p, Dot: causal.Dot{Replica: 1, Seq: 10}, Copies: 1})
+		tokens = append(tokens, r.Token())
 	}
-	r.Header.Set("X-Large", strings.Repeat("x", 2*MaxHeader))
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	resp.Body.Close()
-	if resp.StatusCode != http.StatusRequestHeaderFieldsTooLarge {
-		t.Errorf("status %d", resp.StatusCode)
+	for how, headers := range map[string][]string{
+		"headers": tokens, "a list": {strings.Join(tokens, ",")}, "both, with spaces": {tokens[0] + " , " + tokens[1] + ",", "", tokens[2]},
+	} {
+		a, w := newAPI(t, nil)
+		r, rec := httptest.NewRequest("GET", "/v1/users/@alice", nil), httptest.NewRecorder()
+		r.Header["Grapevine-Session"] = headers
+		a.ServeHTTP(rec, r)
+		var next store.Request
+		if err := next.Resume(rec.Header().Get("Grapevine-Session")); err != nil {
+			t.Fatal(err)
+		}
+		for p := range store.Partition(3) {
+			if rec.Code != http.StatusOK || len(w.req.Needs(p)) != 1 || len(next.Needs(p)) != 1 {
+				t.Errorf("%s: %d; of partition %d the request needs %v, and the next one %v", how, rec.Code, p, w.req.Needs(p), next.Needs(p))
+			}
+		}
 	}
 }
 
-func TestABodyThatDoesNotComeIsNamedAsSuch(t *testing.T) {
-	t.Parallel()
-	for err, want := range map[error]int{os.ErrDeadlineExceeded: 408, io.ErrUnexpectedEOF: 400} {
-		if f := (&exchange{ResponseWriter: httptest.NewRecorder()}).bodyFault(fmt.Errorf("read: %w", err)); f.Status != want {
-			t.Errorf("%v: status %d, want %d", err, f.Status, want)
-		}
+// slow has sign-ups and edits of a profile that take longer than a second.
+type slow struct{ fakeUsers }
+
+func (slow) Create(context.Context, social.NewUser) (social.Session, error) {
+	time.Sleep(5 * time.Second)
+	return social.Session{}, nil
+}
+
+func (slow) Update(context.Context, social.Identity, string, social.UserPatch) (social.User, error) {
+	time.Sleep(5 * time.Second)
+	return social.User{}, nil
+}
+
+func TestAQueueOfSignUpsTakesNoPlacesFromOthers(t *testing.T) {
+	for _, c := range []struct {
+		method, path, body string
+		falls              bool
+	}{
+		{"POST", "/v1/users", `{"username":"ann","password":"correct horse"}`, false},
+		{"PATCH", "/v1/users/me", `{"bio":"slow"}`, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a, w := newAPI(t, nil)
+			a.Users = slow{fakeUsers{w}}
+			for range 10 {
+				var all sync.WaitGroup
+				for range 64 {
+					all.Go(func() { send(a, c.method, c.path, c.body, asAlice...) })
+				}
+				all.Wait()
+			}
+			if limit := metric(t, a, "grapevine_http_concurrency_limit"); limit < gateway.DefaultMaxInFlight != c.falls {
+				t.Errorf("%s %s: the limit is %v", c.method, c.path, limit)
+			}
+		})
 	}
+}
+
+// metric returns the value of a metric without labels.
+func metric(t *testing.T, a *api, name string) float64 {
+	t.Helper()
+	_, rest, _ := strings.Cut(send(a, "GET", "/metrics", "").Body.String(), "\n"+name+" ")
+	value, _, _ := strings.Cut(rest, "\n")
+	v, err := strconv.ParseFloat(value, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return v
 }

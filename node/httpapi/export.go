@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -39,20 +40,20 @@ func (a *api) export(x *exchange) error {
 	query := x.r.URL.Query()
 	p, err := strconv.ParseUint(query.Get("partition"), 10, 16)
 	if err != nil {
-		return newFault(invalid, "partition", "must be the id of a partition")
+		return gateway.NewError(gateway.Invalid, "partition", "must be the id of a partition")
 	}
 	var since time.Time
 	if s := query.Get("since"); s != "" {
 		if since, err = time.Parse(time.RFC3339, s); err != nil {
-			return newFault(invalid, "since", "must be a date and time of RFC 3339, such as 2026-01-31T15:04:05Z")
+			return gateway.NewError(gateway.Invalid, "since", "must be a date and time of RFC 3339, such as 2026-01-31T15:04:05Z")
 		}
 	}
-	direct, f := readBool(query, "direct")
-	if f != nil {
-		return f
+	direct, err := readBool(query, "direct")
+	if err != nil {
+		return err
 	}
 	x.Header().Set("Content-Type", ndjson)
-	out := bufio.NewWriterSize(x.pace(), 64<<10) // there is no timeout for the whole stream, but one for each write
+	out := bufio.NewWriterSize(x.Pace(), 64<<10) // there is no timeout for the whole stream, but one for each write
 	var b []byte
 	err = a.Changes.Copy(context.WithoutCancel(x.r.Context()), store.Partition(p), changes.Filter{Direct: direct}, since, func(c social.Change) error {
 		b = append(appendLine(b[:0], c, true), '\n')

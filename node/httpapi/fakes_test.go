@@ -11,8 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"grapevine/crdt/causal"
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -357,20 +360,24 @@ func (f fakeCluster) Block(ids []string) { f.blocked = ids }
 // unsealed lets most tests see cursors and event ids as the fakes make them.
 func unsealed() bool { return true }
 
-func newAPI(t testing.TB, change func(*Config)) (*api, *world) {
+func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.Config)) (*api, *world) {
 	t.Helper()
 	w := &world{ready: true}
-	compressor, err := NewCompressor()
-	if err != nil {
-		t.Fatal(err)
-	}
 	c := Config{
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Conversations: fakeConversations{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
-		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, OperatorToken: opToken, Mixed: unsealed, Log: slog.New(slog.DiscardHandler), Compressor: compressor,
+		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Mixed: unsealed, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
 	if change != nil {
 		change(&c)
+	}
+	g := gateway.Config{Users: c.Users, OperatorToken: opToken, Log: c.Log, Metrics: c.Metrics}
+	for _, change := range changeGateway {
+		change(&g)
+	}
+	var err error
+	if c.Gateway, err = gateway.New(g); err != nil {
+		t.Fatal(err)
 	}
 	h, err := New(c)
 	if err != nil {

@@ -63,10 +63,6 @@ type (
 )
 
 const (
-	// maxLeases bounds the requests for jobs at once. Most of them wait, so they are counted apart
-	// from others. A node takes no more than 512 from another.
-	maxLeases = 400
-
 	queuesPath = "/v1/queues/"
 	leaseEnd   = "/lease"
 
@@ -106,7 +102,7 @@ func (a *api) jobRoutes() {
 		QueueInput
 		Body client.LeaseJobs
 	}) (*leaseReply, error) {
-		exchangeOf(ctx).pace()
+		exchangeOf(ctx).Pace()
 		jobs, err := a.Jobs.Lease(ctx, viewer(ctx), in.Queue, in.Body.Max, lasting(in.Body.Seconds), lasting(in.Body.Wait))
 		out := &leaseReply{}
 		out.Body.Items = jobs

@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/media"
 	"grapevine/services/social"
 )
@@ -149,21 +150,13 @@ func (x *exchange) upload(description string, take func(context.Context, io.Read
 	}
 	most := x.api.Media.MaxBytes() + formBytes
 	if x.r.ContentLength > most {
-		x.Header().Set("Connection", "close")
-		return bodyTooLarge(x.api.Media.MaxBytes())
+		return x.TooLarge(x.api.Media.MaxBytes())
 	}
-	x.pace()
-	body := &pacedReader{x: x, from: http.MaxBytesReader(x.ResponseWriter, x.r.Body, most)}
-	err := takeForm(x.r.Header.Get("Content-Type"), body, description, func(file io.Reader, description string) error {
-		return take(ctx, file, description)
-	}, func(description string) error { return describe(ctx, description) })
-	if body.failed != nil {
-		return x.bodyFault(body.failed)
-	}
-	if err != nil && x.unread {
-		x.Header().Set("Connection", "close") // the rest of the body is not read
-	}
-	return err
+	return x.Upload(most, func(body io.Reader) error {
+		return takeForm(x.r.Header.Get("Content-Type"), body, description, func(file io.Reader, description string) error {
+			return take(ctx, file, description)
+		}, func(description string) error { return describe(ctx, description) })
+	})
 }
 
 // takeForm is upload for a body of a type.
@@ -182,13 +175,13 @@ func takeForm(contentType string, body io.Reader, description string, take func(
 			return social.InvalidField("file", "is missing in the form")
 		}
 		if err != nil {
-			return newFault(badRequest, "", "the form cannot be read: "+err.Error())
+			return gateway.NewError(gateway.BadRequest, "", "the form cannot be read: "+err.Error())
 		}
 		switch part.FormName() {
 		case "description":
 			b, err := io.ReadAll(io.LimitReader(part, formBytes))
 			if err != nil {
-				return newFault(badRequest, "description", "cannot be read: "+err.Error())
+				return gateway.NewError(gateway.BadRequest, "description", "cannot be read: "+err.Error())
 			}
 			if description = string(b); taken {
 				if err := describe(description); err != nil {
@@ -201,7 +194,7 @@ func takeForm(contentType string, body io.Reader, description string, take func(
 			}
 			file := &watched{Reader: part}
 			if err := take(file, description); file.failed != nil {
-				return newFault(badRequest, "file", "the form ends within it; send all of it, with its last boundary")
+				return gateway.NewError(gateway.BadRequest, "file", "the form ends within it; send all of it, with its last boundary")
 			} else if err != nil {
 				return err
 			}

@@ -12,7 +12,6 @@ import (
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
-	strict "github.com/go-json-experiment/json"
 
 	"grapevine/node/client"
 	"grapevine/services/social"
@@ -68,7 +67,7 @@ const schemaPrefix = "#/components/schemas/"
 func (a *api) humaConfig() huma.Config {
 	registry := huma.NewMapRegistry(schemaPrefix, schemaName)
 	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[client.Problem]())
-	format := huma.Format{Marshal: encodeJSON, Unmarshal: decodeJSON}
+	format := huma.Format{Marshal: encodeJSON, Unmarshal: json.Unmarshal}
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",
@@ -96,18 +95,6 @@ func encodeJSON(w io.Writer, v any) error {
 	_, err = w.Write(append(b, '\n'))
 	return err
 }
-
-// decodeJSON reads the body of a request, which huma does twice. The strict decoder takes a third
-// of the time. What it refuses, such as a repeated member, is left to encoding/json.
-func decodeJSON(body []byte, v any) error {
-	if strict.Unmarshal(body, v, exactMembers) == nil {
-		return nil
-	}
-	reflect.ValueOf(v).Elem().SetZero()
-	return json.Unmarshal(body, v)
-}
-
-var exactMembers = strict.RejectUnknownMembers(true)
 
 // exactNames makes huma match the names of JSON members case-sensitively, unlike
 // encoding/json. Huma has one setting for the whole process.
@@ -160,7 +147,7 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 	if op.DefaultStatus == 0 {
 		op.DefaultStatus = http.StatusOK
 	}
-	op.BodyReadTimeout = -1 // readBody has already read the body
+	op.BodyReadTimeout = -1 // the gateway has already read the body
 	op.Errors = append(op.Errors, usualErrors(&op, need, hasBody)...)
 	describe(&op, need)
 	describeTag(&op)
@@ -177,17 +164,17 @@ func handling[I, O any](a *api, op *huma.Operation, h func(context.Context, *I) 
 		x := exchangeOf(ctx)
 		if in, ok := any(in).(listed); ok {
 			if err := in.openCursor(x); err != nil {
-				return nil, x.faultOf(err)
+				return nil, asProblem(x.Exchange, err)
 			}
 		}
 		if posts {
 			if err := a.admitPost(ctx); err != nil {
-				return nil, x.faultOf(err)
+				return nil, asProblem(x.Exchange, err)
 			}
 		}
 		out, err := h(ctx, in)
 		if err != nil {
-			return nil, x.faultOf(err)
+			return nil, asProblem(x.Exchange, err)
 		}
 		if out, ok := any(out).(list); ok {
 			out.complete(x)

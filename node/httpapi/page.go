@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"reflect"
-	"slices"
-	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/go-json-experiment/json/jsontext"
@@ -19,8 +17,7 @@ import (
 type rawReply struct {
 	Body []byte
 
-	next, prev string  // cursors that complete adds to Body
-	room       *[]byte // of pages, if Body lies in one
+	next, prev string // cursors that complete adds to Body
 }
 
 func raw(body []byte) *rawReply { return &rawReply{Body: body} }
@@ -96,21 +93,14 @@ func encodePage(p social.Page[json.RawMessage], extra string) *rawReply {
 	for _, item := range p.Items {
 		size += len(item) + 1
 	}
-	room := pages.Get().(*[]byte)
-	*room = slices.Grow(*room, size)
-	b := append(*room, `{"items":[`...)
+	b := append(make([]byte, 0, size), `{"items":[`...)
 	b = appendItems(b, p.Items)
 	b = append(b, ']')
 	if extra != "" {
 		b = append(append(b, ','), extra...)
 	}
-	r := rawPage(b, p.Next, p.Prev)
-	r.room = room
-	return r
+	return rawPage(b, p.Next, p.Prev)
 }
-
-// pages has empty buffers for encodePage. An exchange gives its buffer back when it ends.
-var pages = sync.Pool{New: func() any { return new([]byte) }}
 
 func appendItems(b []byte, items []json.RawMessage) []byte {
 	for i, item := range items {

@@ -22,12 +22,12 @@ type postReply struct{ Body social.Post }
 
 func (a *api) postRoutes() {
 	tags := []string{"posts"}
-	registerUsual(a, account, replies[social.Post](a, huma.Operation{
+	register(a, account, replies[social.Post](a, huma.Operation{
 		OperationID: "create-post", Method: http.MethodPost, Path: "/v1/posts", Tags: tags,
 		Summary: "Create a post", DefaultStatus: http.StatusCreated, Responses: a.accepted(),
 		Description: "With `publish_at`, the reply is 202 and a job in your queue `" + social.PostsQueue + "`. When it is done, `post` in its `result` is the id of the post. " +
 			"A post that is held for a moderator is a 202 as well, with a job in `" + social.HeldQueue + "`; a notice tells what became of it.",
-	}), written, a.createPost)
+	}), a.createPost)
 	register(a, visitor, replies[social.Post](a, huma.Operation{
 		OperationID: "get-post", Method: http.MethodGet, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Get a post",

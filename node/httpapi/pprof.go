@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"grapevine/node/front/gateway"
 )
 
 // maxProfile bounds the duration of a profile.
@@ -25,8 +27,9 @@ func (a *api) profileRoutes() {
 // operatorOnly requires the operator token for a handler that bypasses huma.
 func (a *api) operatorOnly(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if f := exchangeOf(r.Context()).identify(operator, r.Header.Get("Authorization")); f != nil {
-			writeFault(w, f)
+		x := exchangeOf(r.Context())
+		if err := x.identify(operator); err != nil {
+			x.Fail(err)
 			return
 		}
 		h(w, r)
@@ -37,33 +40,33 @@ func (a *api) operatorOnly(h http.HandlerFunc) http.HandlerFunc {
 // the request's deadlines, which are shorter.
 func (a *api) profile(take http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		took, f := profileTime(r.URL.Query())
-		if f == nil && !a.profiles.enter(1) {
-			f = newFault(overloaded, "", "another profile is being taken; try again when it is done")
+		took, err := profileTime(r.URL.Query())
+		if err == nil && !a.profiling.TryLock() {
+			err = gateway.NewError(gateway.Overloaded, "", "another profile is being taken; try again when it is done")
 		}
-		if f != nil {
-			writeFault(w, f)
+		if err != nil {
+			exchangeOf(r.Context()).Fail(err)
 			return
 		}
-		defer a.profiles.leave()
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(took + DefaultTimeout)) // supported by HTTP/1.1 and HTTP/2
+		defer a.profiling.Unlock()
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(took + gateway.DefaultTimeout)) // supported by HTTP/1.1 and HTTP/2
 		// Hide the server from pprof, which would replace the deadline set above.
 		ctx := context.WithValue(context.WithoutCancel(r.Context()), http.ServerContextKey, nil)
-		ctx, cancel := context.WithTimeout(ctx, took+DefaultTimeout)
+		ctx, cancel := context.WithTimeout(ctx, took+gateway.DefaultTimeout)
 		defer cancel()
 		take(w, r.WithContext(ctx))
 	}
 }
 
 // profileTime parses ?seconds= as pprof does, and bounds it.
-func profileTime(q url.Values) (time.Duration, *fault) {
+func profileTime(q url.Values) (time.Duration, error) {
 	text := q.Get("seconds")
 	if text == "" {
 		return 30 * time.Second, nil // pprof's default
 	}
 	seconds, err := strconv.Atoi(text)
 	if most := int(maxProfile.Seconds()); err != nil || seconds < 1 || seconds > most {
-		return 0, newFault(invalid, "seconds", "must be a whole number of 1 to "+strconv.Itoa(most))
+		return 0, gateway.NewError(gateway.Invalid, "seconds", "must be a whole number of 1 to "+strconv.Itoa(most))
 	}
 	return time.Duration(seconds) * time.Second, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 )
 
 // probe is the reply of a successful probe.
@@ -59,10 +60,10 @@ func (a *api) ready(ctx context.Context, in *struct {
 	return &readinessReply{r}, nil
 }
 
-func unready(r client.Readiness, detail string) *fault {
-	f := newFault(unavailable, "", detail)
-	f.Readiness = &r
-	return f
+func unready(r client.Readiness, detail string) error {
+	p := newProblem(gateway.NewError(gateway.Unavailable, "", detail))
+	p.Readiness = &r
+	return p
 }
 
 // plain registers and documents a handler that bypasses huma.

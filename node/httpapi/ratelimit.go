@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"grapevine/services/platform/ratelimit"
@@ -15,8 +14,8 @@ import (
 // draft-ietf-httpapi-ratelimit-headers-12: no more than a tokens can be used in the next w
 // seconds. Earlier drafts call these r and t.
 func (x *exchange) spend(l *ratelimit.Limiter, name, key string) error {
-	err := l.Take(x.start, key)
-	if q := l.Quota(x.start, key); q.Limit > 0 {
+	err := l.Take(time.Now(), key)
+	if q := l.Quota(time.Now(), key); q.Limit > 0 {
 		next := ratelimit.Seconds(q.Next)
 		x.Header().Set("RateLimit-Policy", fmt.Sprintf("%q;q=%d;w=%d", name, q.Limit, ratelimit.Seconds(q.Window)))
 		x.Header().Set("RateLimit", fmt.Sprintf("%q;a=%d;w=%d;r=%d;t=%d", name, q.Remaining, next, q.Remaining, next))
@@ -51,18 +50,18 @@ func newLimits(signUpsPerMinute, postsPerMinute int) *limits {
 // attempts.
 func (a *api) guess(ctx context.Context, name string, try func() error) error {
 	x := exchangeOf(ctx)
-	from := x.clientAddress()
+	from := x.ClientAddress()
 	keys := []string{name + " " + from, from, name}
 	limiters := []*ratelimit.Limiter{a.limits.pair, a.limits.address, a.limits.name}
 	for i, l := range limiters {
-		if q := l.Quota(x.start, keys[i]); q.Remaining == 0 {
+		if q := l.Quota(time.Now(), keys[i]); q.Remaining == 0 {
 			return &ratelimit.Error{Reason: "too many wrong passwords", RetryAfter: q.Next}
 		}
 	}
 	err := try()
 	if isWrongPassword(err) {
 		for i, l := range limiters {
-			_ = l.Take(x.start, keys[i])
+			_ = l.Take(time.Now(), keys[i])
 		}
 	}
 	return err
@@ -76,7 +75,7 @@ func isWrongPassword(err error) bool {
 // admitSignUp counts a sign-up, or returns a fault if there were too many.
 func (a *api) admitSignUp(ctx context.Context) error {
 	x := exchangeOf(ctx)
-	return x.spend(a.limits.signUps, "sign-ups", x.clientAddress())
+	return x.spend(a.limits.signUps, "sign-ups", x.ClientAddress())
 }
 
 // admitPost counts a post, a repost or a message of the request's account, or returns a
@@ -89,14 +88,8 @@ func (a *api) admitPost(ctx context.Context) error {
 // admitLetter counts a request for e-mail, whether or not any will be sent.
 func (a *api) admitLetter(ctx context.Context, about string) error {
 	x := exchangeOf(ctx)
-	if err := a.limits.senders.Take(x.start, x.clientAddress()); err != nil {
+	if err := a.limits.senders.Take(time.Now(), x.ClientAddress()); err != nil {
 		return err
 	}
-	return a.limits.letters.Take(x.start, about)
-}
-
-func limited(wait time.Duration, why string) *fault {
-	f := newFault(rateLimited, "", (&ratelimit.Error{Reason: why, RetryAfter: wait}).Error())
-	f.header.Set("Retry-After", strconv.FormatInt(ratelimit.Seconds(wait), 10))
-	return f
+	return a.limits.letters.Take(time.Now(), about)
 }

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/tink-crypto/tink-go/v2/daead/subtle"
-	"github.com/zeebo/xxh3"
 
 	"grapevine/services/social"
 )
@@ -22,32 +20,6 @@ import (
 type seals struct {
 	cipher *subtle.AESSIV
 	mixed  func() bool
-	last   *[1024]sealing // by hash: pages are asked for again and again
-}
-
-// sealing has a text, its use, and what they were sealed as. As strings these would lie scattered
-// among the garbage of a busy node, and keep twenty times their size from being given back.
-type sealing struct {
-	mu             sync.Mutex
-	text, use, end uint8 // where in data each ends
-	data           [245]byte
-}
-
-func (s *sealing) get(text, use string) (made string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if string(s.data[:s.text]) != text || string(s.data[s.text:s.use]) != use {
-		return ""
-	}
-	return string(s.data[s.use:s.end])
-}
-
-func (s *sealing) put(text, use, made string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if data := text + use + made; len(data) <= len(s.data) {
-		s.text, s.use, s.end = uint8(len(text)), uint8(len(text)+len(use)), uint8(copy(s.data[:], data))
-	}
 }
 
 // sealed begins a sealed text. No text of a build that did not seal begins like this.
@@ -66,7 +38,7 @@ func newSeals(key []byte, mixed func() bool) (seals, error) {
 		return seals{}, fmt.Errorf("derive the key of cursors: %w", err)
 	}
 	cipher, err := subtle.NewAESSIV(long)
-	return seals{cipher, mixed, new([1024]sealing)}, err
+	return seals{cipher, mixed}, err
 }
 
 // seal returns a text that open accepts for the same use. Equal texts are sealed alike, so
@@ -75,19 +47,11 @@ func (s seals) seal(text, use string) string {
 	if text == "" || s.mixed() {
 		return text
 	}
-	place := &s.last[xxh3.HashString(text)%uint64(len(s.last))]
-	if known := place.get(text, use); known != "" {
-		return known
-	}
 	b, err := s.cipher.EncryptDeterministically([]byte(text), []byte(use))
 	if err != nil {
 		panic(err) // the text is longer than any address space
 	}
-	made := sealed + base64.RawURLEncoding.EncodeToString(b)
-	if use != eventOf {
-		place.put(text, use, made)
-	}
-	return made
+	return sealed + base64.RawURLEncoding.EncodeToString(b)
 }
 
 // open returns the text that was sealed for a use, and false if there is none. Earlier
@@ -108,7 +72,7 @@ func (s seals) open(text, use string) (string, bool) {
 // pageOf returns the use of the cursors of a list. It is the same for all accounts and for
 // both spellings of a user, so that a client may log in between two pages. It names the
 // post of a thread: among one's own replies, a cursor would tell when a hidden one was made.
-func (x *exchange) pageOf() string { return "page\x00" + route(x.r) + "\x00" + x.r.PathValue("id") }
+func (x *exchange) pageOf() string { return "page\x00" + x.Route() + "\x00" + x.r.PathValue("id") }
 
 // eventOf is the use of the ids of events.
 const eventOf = "event"
@@ -143,12 +107,12 @@ func sealPage[T any](x *exchange, p *social.Page[T]) {
 // complete also sets Content-Length, because a chunked reply would cost another write to the
 // connection.
 func (r *rawReply) complete(x *exchange) {
-	if x.page = r.room; r.next != "" || r.prev != "" {
+	if r.next != "" || r.prev != "" {
 		b, use := r.Body[:len(r.Body)-len(objectEnd)], x.pageOf()
 		b = appendText(b, "next", x.api.seals.seal(r.next, use))
 		b = appendText(b, "prev", x.api.seals.seal(r.prev, use))
 		r.Body = append(b, objectEnd...)
 	}
-	h := x.Header()
-	h["Content-Type"], h["Content-Length"] = jsonType, []string{strconv.Itoa(len(r.Body))}
+	x.Header().Set("Content-Type", "application/json")
+	x.Header().Set("Content-Length", strconv.Itoa(len(r.Body)))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/coder/websocket"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/live"
 )
 
@@ -29,8 +30,8 @@ func wantsUpgrade(r *http.Request) bool {
 
 // newSocket accepts a WebSocket.
 func newSocket(x *exchange) (*socket, error) {
-	if f := checkHandshake(x.r); f != nil {
-		return nil, f
+	if err := checkHandshake(x.r); err != nil {
+		return nil, err
 	}
 	// Pages of any origin may connect: requests are authorized by a token that the page
 	// holds, never by cookies.
@@ -38,7 +39,7 @@ func newSocket(x *exchange) (*socket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("WebSocket: %w", err)
 	}
-	return &socket{conn: conn, user: x.who.User, gone: ignoreMessages(x.client, conn)}, nil
+	return &socket{conn: conn, user: x.who.User, gone: ignoreMessages(x.ClientContext(), conn)}, nil
 }
 
 // ignoreMessages reads and drops what the client sends, such as the heartbeats of many
@@ -61,20 +62,20 @@ func ignoreMessages(ctx context.Context, conn *websocket.Conn) context.Context {
 	return ctx
 }
 
-// checkHandshake returns a precise fault for an invalid handshake, for which the library
+// checkHandshake returns a precise error for an invalid handshake, for which the library
 // has only text.
-func checkHandshake(r *http.Request) *fault {
+func checkHandshake(r *http.Request) error {
 	key, err := base64.StdEncoding.DecodeString(r.Header.Get("Sec-WebSocket-Key"))
 	connection := strings.ToLower(strings.Join(r.Header.Values("Connection"), ","))
 	switch {
 	case r.Method != http.MethodGet || !r.ProtoAtLeast(1, 1):
-		return newFault(badRequest, "Upgrade", "a WebSocket begins with GET of HTTP/1.1")
+		return gateway.NewError(gateway.BadRequest, "Upgrade", "a WebSocket begins with GET of HTTP/1.1")
 	case !strings.Contains(connection, "upgrade"):
-		return newFault(badRequest, "Connection", "must be Upgrade to begin a WebSocket")
+		return gateway.NewError(gateway.BadRequest, "Connection", "must be Upgrade to begin a WebSocket")
 	case r.Header.Get("Sec-WebSocket-Version") != "13":
-		return newFault(badRequest, "Sec-WebSocket-Version", "must be 13")
+		return gateway.NewError(gateway.BadRequest, "Sec-WebSocket-Version", "must be 13")
 	case err != nil || len(key) != 16:
-		return newFault(badRequest, "Sec-WebSocket-Key", "must be 16 bytes in base64")
+		return gateway.NewError(gateway.BadRequest, "Sec-WebSocket-Key", "must be 16 bytes in base64")
 	}
 	return nil
 }
@@ -102,7 +103,7 @@ func (s *socket) text(frame []byte) error {
 func (s *socket) beat() error { return s.bounded(s.conn.Ping) }
 
 func (s *socket) bounded(do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(s.gone, stall)
+	ctx, cancel := context.WithTimeout(s.gone, gateway.StallTimeout)
 	defer cancel()
 	return do(ctx)
 }

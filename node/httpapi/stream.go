@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/live"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -73,16 +73,6 @@ func (a *api) streamRoutes() {
 
 const eventStream = "text/event-stream"
 
-// takeToken accepts a stream's token from the query. Queries are never logged.
-func takeToken(r *http.Request) {
-	if r.URL.Path != streamPath || r.Header.Get("Authorization") != "" || !strings.Contains(r.URL.RawQuery, "access_token=") {
-		return
-	}
-	if token := r.URL.Query().Get("access_token"); token != "" {
-		r.Header.Set("Authorization", "Bearer "+token)
-	}
-}
-
 // live serves a stream.
 func (a *api) live(x *exchange) error {
 	query := x.r.URL.Query()
@@ -102,15 +92,15 @@ func (a *api) live(x *exchange) error {
 		return err
 	}
 	defer s.Close()
-	if !x.stillKnown(x.r.Context()) { // it ended before s could be told
-		return newFault(unauthorized, "Authorization", "the token is valid no more; log in again")
+	if x.loggedOut(x.r.Context()) { // it ended before s could be told
+		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is valid no more; log in again")
 	}
 	if x.r.Method == http.MethodHead {
 		x.Header().Set("Content-Type", eventStream)
 		return nil
 	}
 	var out wire = newEventWriter(x)
-	keepLittle(x.r)
+	x.LimitSendBuffer()
 	if wantsUpgrade(x.r) {
 		if out, err = newSocket(x); err != nil {
 			return err
@@ -128,36 +118,12 @@ func typesOf(query url.Values) []string {
 	return strings.Split(named, ",")
 }
 
-func badEvent() *fault {
-	return newFault(badRequest, client.HeaderLastEventID, "no node gave an event this id; send that of the last event, or none to begin anew")
+func badEvent() error {
+	return gateway.NewError(gateway.BadRequest, client.HeaderLastEventID, "no node gave an event this id; send that of the last event, or none to begin anew")
 }
 
-type connectionKey struct{}
-
-// withConnection makes the connection available to the handlers of its requests.
-func withConnection(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, connectionKey{}, c)
-}
-
-// unsent is the approximate number of bytes that the kernel buffers of a stream for a slow
-// client. By default it buffers megabytes: thousands of events, which the client would read
-// minutes late before it learned of the gap after them.
-const unsent = 64 << 10
-
-// keepLittle limits the send buffer of a stream's connection to unsent. It does not change
-// HTTP/2 connections: other requests share them, and each has its own flow-control window.
-func keepLittle(r *http.Request) {
-	c := r.Context().Value(connectionKey{})
-	if secured, ok := c.(interface{ NetConn() net.Conn }); ok {
-		c = secured.NetConn()
-	}
-	if c, ok := c.(interface{ SetWriteBuffer(bytes int) error }); ok && r.ProtoMajor == 1 {
-		_ = c.SetWriteBuffer(unsent) // the stream works without the limit
-	}
-}
-
-// wire sends events to a client. A call fails if the client accepts nothing for the
-// duration of stall.
+// wire sends events to a client. A call fails if the client accepts nothing for
+// gateway.StallTimeout.
 type wire interface {
 	write(events []live.Event) error
 	beat() error
@@ -192,13 +158,13 @@ func (x *exchange) pass(s Stream, out wire) error {
 			err = out.write(events)
 		} else if doubted || !time.Now().Before(next) {
 			next = time.Now().Add(heartbeat)
-			if !x.stillKnown(ctx) {
+			if x.loggedOut(ctx) {
 				return x.end(out, "token", "the token is valid no more; log in again")
 			}
 			err = out.beat()
 		}
 		if err != nil {
-			x.api.Log.Debug("a stream's client takes no more", "request", x.id, "error", err)
+			x.api.Log.Debug("a stream's client takes no more", "request", x.ID(), "error", err)
 			out.close("")
 			return nil
 		}
@@ -211,18 +177,8 @@ func nextBefore(ctx context.Context, s Stream, at time.Time) ([]live.Event, erro
 	return s.Next(ctx)
 }
 
-// stillKnown reports whether the token is still valid. If that cannot be checked now, it
-// counts as valid.
-func (x *exchange) stillKnown(ctx context.Context) bool {
-	if x.who.Anonymous() {
-		return true
-	}
-	ctx, cancel := context.WithTimeout(ctx, x.api.Timeout)
-	defer cancel()
-	_, token, _ := strings.Cut(x.r.Header.Get("Authorization"), " ")
-	_, err := x.api.Users.Authenticate(ctx, strings.TrimSpace(token))
-	return social.KindOf(err) != social.Unauthenticated
-}
+// loggedOut reports whether the stream was opened with a token that is no longer valid.
+func (x *exchange) loggedOut(ctx context.Context) bool { return !x.who.Anonymous() && x.Revoked(ctx) }
 
 // end sends the client the reason why its stream ends, and closes it.
 func (x *exchange) end(out wire, reason, detail string) error {
@@ -231,7 +187,7 @@ func (x *exchange) end(out wire, reason, detail string) error {
 		return err
 	}
 	if err := out.write([]live.Event{{Kind: live.KindClosed, Data: data}}); err != nil {
-		x.api.Log.Debug("a stream's client could not be told of its end", "request", x.id, "error", err)
+		x.api.Log.Debug("a stream's client could not be told of its end", "request", x.ID(), "error", err)
 	}
 	out.close(reason)
 	return nil
@@ -244,17 +200,17 @@ type eventWriter struct {
 }
 
 func newEventWriter(x *exchange) *eventWriter {
-	return &eventWriter{x, http.NewResponseController(x.ResponseWriter)}
+	return &eventWriter{x, http.NewResponseController(x)}
 }
 
-func (w *eventWriter) done() context.Context { return w.x.client }
+func (w *eventWriter) done() context.Context { return w.x.ClientContext() }
 
 func (w *eventWriter) close(string) {}
 
 func (w *eventWriter) beat() error { return w.send([]byte(":\n\n")) }
 
 func (w *eventWriter) write(events []live.Event) error {
-	if w.x.status == 0 {
+	if w.x.Status() == 0 {
 		h := w.x.Header()
 		h.Set("Content-Type", eventStream)
 		h.Set("X-Accel-Buffering", "no") // a buffering proxy would delay events
@@ -263,7 +219,7 @@ func (w *eventWriter) write(events []live.Event) error {
 	for _, e := range events {
 		b = appendEvent(b, e, w.x.who.User)
 	}
-	for piece := range slices.Chunk(b, unsent) { // each piece has its own deadline
+	for piece := range slices.Chunk(b, gateway.StreamBuffer) { // each piece has its own deadline
 		if err := w.send(piece); err != nil {
 			return err
 		}
@@ -273,7 +229,7 @@ func (w *eventWriter) write(events []live.Event) error {
 
 func (w *eventWriter) send(b []byte) error {
 	// This fails only for a ResponseWriter that is not net/http's, as in tests.
-	_ = w.connection.SetWriteDeadline(time.Now().Add(stall))
+	_ = w.connection.SetWriteDeadline(time.Now().Add(gateway.StallTimeout))
 	if _, err := w.x.Write(b); err != nil {
 		return err
 	}

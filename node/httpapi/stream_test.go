@@ -19,6 +19,7 @@ import (
 	"github.com/coder/websocket"
 
 	"grapevine/node/client"
+	"grapevine/node/front/gateway"
 	"grapevine/services/live"
 	"grapevine/services/social"
 )
@@ -164,7 +165,7 @@ func TestTheSystemKeepsLittleOfAStreamForASlowClient(t *testing.T) {
 	for _, secured := range []bool{false, true} {
 		a, _ := newAPI(t, nil)
 		s := httptest.NewUnstartedServer(a)
-		s.Config = Server(a, slog.New(slog.DiscardHandler))
+		s.Config = gateway.Server(a, slog.New(slog.DiscardHandler))
 		given := make(chan int, 2)
 		s.Listener = bufferListener{s.Listener, given}
 		start := s.Start
@@ -181,7 +182,7 @@ func TestTheSystemKeepsLittleOfAStreamForASlowClient(t *testing.T) {
 			_, _ = io.Copy(io.Discard, resp.Body)
 			_ = resp.Body.Close()
 		}
-		if len(given) != 1 || <-given != unsent {
+		if len(given) != 1 || <-given != gateway.StreamBuffer {
 			t.Errorf("secured %t: the buffer of a stream, and of nothing else, must be bounded", secured)
 		}
 	}
@@ -258,8 +259,7 @@ func TestStreamsTakeNoPlaceOfRequestsAndOutlastTheirTime(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, func(c *Config) {
 		c.Live = idleLive{c.Live.(fakeLive)}
-		c.MaxInFlight, c.Timeout = 1, time.Millisecond
-	})
+	}, func(c *gateway.Config) { c.MaxInFlight, c.Timeout = 1, time.Millisecond })
 	s := httptest.NewServer(a)
 	defer s.Close()
 	for range 3 {

@@ -61,18 +61,21 @@ func takesImport(op huma.Operation) huma.Operation {
 }
 
 func (a *api) exportAccount(x *exchange) error {
-	return a.Takeout.Export(context.WithoutCancel(x.r.Context()), &download{x.pace()}, x.who, x.r.PathValue("user"))
+	return a.Takeout.Export(context.WithoutCancel(x.r.Context()), &download{x, x.Pace()}, x.who, x.r.PathValue("user"))
 }
 
 // download writes the reply, with the headers of a file. They are set at the first write,
 // so that errors before it can still be sent as problems.
-type download struct{ *pacedWriter }
+type download struct {
+	x    *exchange
+	body io.Writer
+}
 
 func (d *download) Write(b []byte) (int, error) {
-	if d.x.status == 0 {
+	if d.x.Status() == 0 {
 		asExport(d.x.Header())
 	}
-	return d.pacedWriter.Write(b)
+	return d.body.Write(b)
 }
 
 func asExport(h http.Header) {
@@ -96,18 +99,9 @@ func isImport(r *http.Request) bool {
 
 // readImport passes the file of a request to take, within its limits.
 func readImport[T any](x *exchange, take func(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (T, error)) (done T, err error) {
-	if x.r.ContentLength > MaxImport {
-		x.Header().Set("Connection", "close")
-		return done, bodyTooLarge(MaxImport)
-	}
-	x.pace()
-	body := &pacedReader{x: x, from: http.MaxBytesReader(x.ResponseWriter, x.r.Body, MaxImport)}
-	done, err = take(context.WithoutCancel(x.r.Context()), body, x.who, x.r.PathValue("user"), x.r.URL.Query().Get("type"))
-	if body.failed != nil {
-		return done, x.bodyFault(body.failed)
-	}
-	if err != nil {
-		x.Header().Set("Connection", "close") // the rest of the body is not read
-	}
+	err = x.Upload(MaxImport, func(body io.Reader) (err error) {
+		done, err = take(context.WithoutCancel(x.r.Context()), body, x.who, x.r.PathValue("user"), x.r.URL.Query().Get("type"))
+		return err
+	})
 	return done, err
 }

@@ -2,13 +2,10 @@ package httpapi
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
-	"reflect"
 	"strings"
 	"testing"
 
-	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
@@ -73,24 +70,4 @@ func TestTheLongestTextFitsABodyHoweverItIsEscaped(t *testing.T) {
 			t.Errorf("one character more: status %d", rec.Code)
 		}
 	}
-}
-
-func FuzzABodyIsDecodedAsEncodingJSONDoes(f *testing.F) {
-	for _, body := range []string{
-		`{"text":"a\u00e9\n","media":["x"],"poll":{"options":["a","b"]},"publish_at":"2027-01-02T03:04:05.678+01:00"}`,
-		`{"text":"a","text":"b"}`, `{"Text":"a"}`, `{"text":"a","media":[1]}`, `{"text":null,"media":null,"poll":null}`, `{"media":[]}`,
-		`{"payload":null}`, `{"payload": { "a" : [1.0, 1e400] } }`, `{"payload":{"a":1,"a":2}}`, `{"publish_at":"2027-01-02T3:04:05Z"}`,
-		`1e400`, `null`, `{} {}`, `{"text":"\ud800"}`, ``,
-	} {
-		f.Add([]byte(body))
-	}
-	f.Fuzz(func(t *testing.T, body []byte) {
-		for _, of := range []reflect.Type{reflect.TypeFor[any](), reflect.TypeFor[NewPost](), reflect.TypeFor[client.NewJob](), reflect.TypeFor[client.UserPatch]()} {
-			got, want := reflect.New(of).Interface(), reflect.New(of).Interface()
-			err, wantErr := decodeJSON(body, got), json.Unmarshal(body, want)
-			if fmt.Sprint(err) != fmt.Sprint(wantErr) || !reflect.DeepEqual(got, want) {
-				t.Errorf("%s as %v: %+v, %v; want %+v, %v", body, of, got, err, want, wantErr)
-			}
-		}
-	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"reflect"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -16,21 +15,9 @@ import (
 // PostSpan is the input of every list of posts.
 type PostSpan struct {
 	Paging
-	Since   timeParam `query:"since" doc:"Only posts created at this time or later."`
-	Until   timeParam `query:"until" doc:"Only posts created before this time."`
+	Since   time.Time `query:"since" doc:"Only posts created at this time or later."`
+	Until   time.Time `query:"until" doc:"Only posts created before this time."`
 	Replies string    `query:"replies" enum:"true,false" doc:"true: only replies. false: no replies."`
-}
-
-// timeParam is a time in a query. Huma goes through all methods of a parameter's type for each
-// request, and those of time.Time would take a twentieth of a page.
-type timeParam struct{ at time.Time }
-
-// Receiver implements huma.ParamWrapper.
-func (p *timeParam) Receiver() reflect.Value { return reflect.ValueOf(&p.at).Elem() }
-
-// Schema implements huma.SchemaProvider.
-func (timeParam) Schema(r huma.Registry) *huma.Schema {
-	return huma.SchemaFromType(r, reflect.TypeFor[time.Time]())
 }
 
 // AuthorFilter is the additional input of lists with posts by many authors.
@@ -51,7 +38,7 @@ type PostFilter struct {
 }
 
 func (s PostSpan) filter(author, tag string) social.PostFilter {
-	f := social.PostFilter{Author: author, Tag: tag, Since: s.Since.at, Until: s.Until.at}
+	f := social.PostFilter{Author: author, Tag: tag, Since: s.Since, Until: s.Until}
 	if s.Replies != "" {
 		replies := s.Replies == "true"
 		f.Replies = &replies
@@ -72,10 +59,10 @@ func pageOfPosts(p social.Page[json.RawMessage], err error) (*rawReply, error) {
 
 func (a *api) timelineRoutes() {
 	tags := []string{"timelines"}
-	registerUsual(a, account, replies[social.Page[social.Post]](a, huma.Operation{
+	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "home-timeline", Method: http.MethodGet, Path: "/v1/timelines/home", Tags: tags,
 		Summary: "List the posts of the accounts you follow, newest first", Description: directions,
-	}), unfiltered, func(ctx context.Context, in *PostFilter) (*rawReply, error) {
+	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
 		return pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.cut()))
 	})
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{

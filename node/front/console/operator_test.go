@@ -190,7 +190,7 @@ func TestWhereOperatorsAreNotAnsweredThePageLeavesThemOut(t *testing.T) {
 		v.nodes[0].Handler().ServeHTTP(w, r)
 	}))
 	api.Config.BaseContext = func(net.Listener) context.Context {
-		return httpapi.Apart(context.Background(), v.urls[0])
+		return httpapi.PublicListener(context.Background(), v.urls[0])
 	}
 	api.Start()
 	t.Cleanup(api.CloseClientConnections)

@@ -21,6 +21,7 @@ import (
 	"github.com/versity/versitygw/s3err"
 	"golang.org/x/net/netutil"
 
+	"grapevine/node/front/gateway"
 	"grapevine/services/objects"
 )
 
@@ -29,7 +30,6 @@ const Region = "us-east-1"
 
 const (
 	maxHeader = 16 << 10 // bytes of a request's line and headers
-	idleTime  = 2 * time.Minute
 	closeTime = 10 * time.Second
 )
 
@@ -56,7 +56,7 @@ func New(cfg Config) *Gateway {
 	g := &Gateway{cfg: cfg, root: middlewares.RootUserConfig{Access: rand.Text(), Secret: rand.Text()}}
 	g.ctx, g.stop = context.WithCancel(context.Background())
 	g.app = fiber.New(fiber.Config{
-		StreamRequestBody: true, DisablePreParseMultipartForm: true, ReadBufferSize: maxHeader, IdleTimeout: idleTime,
+		StreamRequestBody: true, DisablePreParseMultipartForm: true, ReadBufferSize: maxHeader, IdleTimeout: gateway.IdleTimeout,
 		Immutable:     true, // the names of buckets and objects outlive their requests, in keys of rows
 		CaseSensitive: true, StrictRouting: true, ErrorHandler: g.failed,
 	})

@@ -1,4 +1,4 @@
-package httpapi
+package gateway
 
 import (
 	"net/http/httptest"
@@ -18,7 +18,7 @@ func TestAClientIsToldApartByItsAddress(t *testing.T) {
 	} {
 		r := httptest.NewRequest("GET", "/", nil)
 		r.RemoteAddr = remote
-		if got := (&exchange{r: r, api: &api{}}).clientAddress(); got != want {
+		if got := (&Exchange{Request: r, gateway: &Gateway{}}).ClientAddress(); got != want {
 			t.Errorf("%s is %q, want %q", remote, got, want)
 		}
 	}
@@ -52,8 +52,8 @@ func TestOnlyTrustedProxiesAreBelievedAboutTheirClients(t *testing.T) {
 				r.Header.Set(name, value)
 			}
 		}
-		x := &exchange{r: r, api: &api{Config: Config{TrustedProxies: trusted}}}
-		if got := x.clientAddress(); got != c.want {
+		x := &Exchange{Request: r, gateway: &Gateway{cfg: Config{TrustedProxies: trusted}}}
+		if got := x.ClientAddress(); got != c.want {
 			t.Errorf("%s: %q, want %q", c.what, got, c.want)
 		}
 	}

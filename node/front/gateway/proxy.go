@@ -1,4 +1,4 @@
-package httpapi
+package gateway
 
 import (
 	"net"
@@ -89,12 +89,12 @@ func parseHop(s string) netip.Addr {
 	return addr.Unmap().WithZone("")
 }
 
-// clientAddress returns the key by which clients are told apart: the IPv4 address, or the
+// ClientAddress returns the key by which clients are told apart: the IPv4 address, or the
 // /64 network in IPv6, where one client has many addresses.
-func (x *exchange) clientAddress() string {
-	addr := clientOf(x.r, x.api.TrustedProxies)
+func (x *Exchange) ClientAddress() string {
+	addr := clientOf(x.Request, x.gateway.cfg.TrustedProxies)
 	if !addr.IsValid() {
-		return x.r.RemoteAddr
+		return x.Request.RemoteAddr
 	}
 	if addr.Is6() {
 		network, _ := addr.Prefix(64) // 64 bits are in range

@@ -12,9 +12,9 @@ import (
 
 const adminURL = "http://10.0.0.7:7403"
 
-// sendApart makes a request that came in where operators are not answered.
-func sendApart(h http.Handler, method, target string, header ...string) *httptest.ResponseRecorder {
-	r := httptest.NewRequest(method, target, nil).WithContext(Apart(context.Background(), adminURL))
+// sendPublic makes a request that came in where operators are not answered.
+func sendPublic(h http.Handler, method, target string, header ...string) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(method, target, nil).WithContext(PublicListener(context.Background(), adminURL))
 	for i := 0; i+1 < len(header); i += 2 {
 		r.Header.Set(header[i], header[i+1])
 	}
@@ -32,21 +32,21 @@ func TestWhatIsForOperatorsIsServedOnlyAtTheirAddress(t *testing.T) {
 			continue
 		}
 		target := strings.NewReplacer("{id}", "x", "{user}", "x", "{node}", "x").Replace(path)
-		isApart := strings.HasPrefix(path, "/v1/cluster/") || path == "/metrics"
+		forOperators := strings.HasPrefix(path, "/v1/cluster/") || path == "/metrics"
 		for _, header := range [][]string{nil, asOperator} {
-			rec := sendApart(a, "GET", target, header...)
-			if refused := rec.Code == http.StatusNotFound && strings.Contains(rec.Body.String(), client.KindApart); refused != isApart {
+			rec := sendPublic(a, "GET", target, header...)
+			if refused := rec.Code == http.StatusNotFound && strings.Contains(rec.Body.String(), client.KindApart); refused != forOperators {
 				t.Errorf("GET %s: %d %s", target, rec.Code, rec.Body)
 			}
 			told := strings.Contains(rec.Body.String(), adminURL) || rec.Header().Get(client.HeaderAdmin) != ""
-			if told != (isApart && header != nil) {
+			if told != (forOperators && header != nil) {
 				t.Errorf("GET %s with %v tells where operators are answered: %v", target, header, told)
 			}
 		}
 	}
 	for _, target := range []string{"/v1/cluster/leave", "/v1/unsafe/faults", "/debug/pprof/", "/v1/%63luster/status", "/v1/cluster/", "/v1/cluster/nothing"} {
 		for _, method := range []string{"GET", "POST", "OPTIONS"} {
-			if rec := sendApart(a, method, target, asOperator...); rec.Code != http.StatusNotFound {
+			if rec := sendPublic(a, method, target, asOperator...); rec.Code != http.StatusNotFound {
 				t.Errorf("%s %s: %d %s", method, target, rec.Code, rec.Body)
 			}
 		}
@@ -58,7 +58,7 @@ func TestReadinessNamesNoOtherNodesWhereOperatorsAreNotAnswered(t *testing.T) {
 	a, w := newAPI(t, nil)
 	w.lacking = []string{"node abcd1234 is down"}
 	for target, status := range map[string]int{"/readyz": http.StatusOK, "/readyz?for=restart": http.StatusServiceUnavailable} {
-		rec := sendApart(a, "GET", target)
+		rec := sendPublic(a, "GET", target)
 		if got := readinessOf(t, rec); rec.Code != status || !got.Ready || got.SafeToRestartNext || strings.Contains(rec.Body.String(), "abcd1234") {
 			t.Errorf("%s: %d %s", target, rec.Code, rec.Body)
 		}

@@ -1,0 +1,192 @@
+package gateway
+
+import (
+	"math"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/services/platform/ratelimit"
+	"grapevine/store"
+)
+
+// The concurrency limit follows the request durations: it is about the number of requests
+// that the node finishes within targetLatency. It uses medians, because some kinds of requests
+// take a thousand times as long as others and the mix changes.
+const (
+	minLimit = 16 // lower bound of the limit, unless MaxInFlight is less
+	// targetLatency is the median duration above which the limit falls. Waiting a little serves
+	// people better than a refusal.
+	targetLatency = time.Second
+	smoothing     = 0.2 // weight of a new limit, per window
+	windowTime    = time.Second / 10
+	windowMin     = 16 // minimum requests in a window
+	windowMax     = 256
+	// busyShare is the share of the limit above which no client gets more than its fair
+	// share. The rest is reserved for clients with few requests.
+	busyShare = 0.75
+	// readShare is the share of the limit that writes leave free. They wait for disks and other
+	// nodes, and would otherwise take all places.
+	readShare = 0.125
+)
+
+// decision says whether a request is admitted.
+type decision int
+
+const (
+	admitted decision = iota
+	full              // the limit is reached
+	unfair            // the client has reached its fair share
+)
+
+// admit applies the concurrency limit. The caller must call leave when the request is over.
+func (x *Exchange) admit() (leave func(), err error) {
+	if x.policy.Exempt || x.policy.Stream || x.IsOperator() {
+		return func() {}, nil
+	}
+	who := x.bearer()
+	if who == "" {
+		who = x.ClientAddress()
+	}
+	pool, writes := x.gateway.admission, x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead
+	if x.policy.LongPoll > 0 {
+		pool, writes = x.gateway.longPolls, false // there are no reads to reserve places for
+	}
+	switch pool.enter(who, writes) {
+	case full:
+		return nil, tooBusy()
+	case unfair:
+		return nil, &ratelimit.Error{Reason: "the node is busy and serves as many requests of yours as is fair; let some of them end", RetryAfter: time.Second}
+	case admitted:
+	}
+	began := time.Now()
+	return func() {
+		slow := x.policy.Slow || x.policy.LongPoll > 0 || x.store.Durability != store.Default || x.store.Consistency != store.One
+		now := time.Now()
+		pool.leave(who, now.Sub(began), !slow, now)
+	}, nil
+}
+
+func tooBusy() error {
+	return NewError(Overloaded, "", "the node serves as many requests as it can; try again later or ask another node")
+}
+
+// admission bounds the requests in flight: in total by what the node can do and, when it
+// is nearly full, by a fair share for each client. It rejects requests before any work is
+// spent on them, instead of letting queues grow.
+type admission struct {
+	most float64
+
+	mu       sync.Mutex
+	limit    float64
+	inFlight int
+	clients  map[string]int // requests in flight by client, without zeros
+	opened   time.Time      // start of the window
+	peak     int            // most requests in flight within the window
+	took     []time.Duration
+	shed     [unfair + 1]uint64
+}
+
+// newAdmission starts with the maximum as the limit.
+func newAdmission(most int) *admission {
+	return &admission{most: float64(most), limit: float64(most), clients: map[string]int{}}
+}
+
+// enter decides on a request of a client, and counts it if it is admitted.
+func (a *admission) enter(client string, writes bool) decision {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	v := a.decide(client, writes)
+	if v != admitted {
+		a.shed[v]++
+		return v
+	}
+	a.inFlight++
+	a.clients[client]++
+	a.peak = max(a.peak, a.inFlight)
+	return admitted
+}
+
+// decide admits a client without requests in flight if there is any capacity. A client
+// that has some gets at most an equal share while the node is busy.
+func (a *admission) decide(client string, writes bool) decision {
+	places := math.Floor(a.limit)
+	if writes {
+		places -= math.Floor(readShare * a.limit)
+	}
+	if float64(a.inFlight) >= places {
+		return full
+	}
+	mine, others := a.clients[client], len(a.clients)
+	share := a.limit / float64(others+1) // reserves the share of one more client
+	if mine > 0 && float64(a.inFlight) >= busyShare*a.limit && float64(mine) >= share {
+		return unfair
+	}
+	return admitted
+}
+
+// leave records the end of a request. Its duration influences the limit only if counts is
+// set.
+func (a *admission) leave(client string, took time.Duration, counts bool, now time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.inFlight--
+	if a.clients[client]--; a.clients[client] == 0 {
+		delete(a.clients, client)
+	}
+	if !counts {
+		return
+	}
+	if len(a.took) == 0 {
+		a.opened = now
+	}
+	if len(a.took) < windowMax {
+		a.took = append(a.took, took)
+	}
+	if len(a.took) >= windowMin && now.Sub(a.opened) >= windowTime {
+		slices.Sort(a.took)
+		a.adjust(a.took[len(a.took)/2])
+		a.took, a.peak = a.took[:0], a.inFlight
+	}
+}
+
+// adjust updates the limit by a median duration.
+func (a *admission) adjust(median time.Duration) {
+	gradient := min(max(targetLatency.Seconds()/median.Seconds(), 0.5), 1)
+	next := a.limit*gradient + math.Sqrt(a.limit)
+	if next > a.limit && float64(a.peak) < a.limit/2 {
+		return // the load was too low to show that more is possible
+	}
+	a.limit += smoothing * (next - a.limit)
+	a.limit = max(min(a.limit, a.most), min(minLimit, a.most))
+}
+
+func (a *admission) state() (inFlight int, limit float64, shed [unfair + 1]uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.inFlight, math.Floor(a.limit), a.shed
+}
+
+var (
+	descLimit = prometheus.NewDesc("grapevine_http_concurrency_limit",
+		"Requests that are taken at once; follows from what they take.", nil, nil)
+	descInFlight = prometheus.NewDesc("grapevine_http_requests_in_flight",
+		"Requests being served, probes and the operator's aside.", nil, nil)
+	descShed = prometheus.NewDesc("grapevine_http_requests_shed_total",
+		"Requests that were refused without being served.", []string{"reason"}, nil)
+)
+
+// Describe implements prometheus.Collector.
+func (a *admission) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(a, out) }
+
+// Collect implements prometheus.Collector.
+func (a *admission) Collect(out chan<- prometheus.Metric) {
+	inFlight, limit, shed := a.state()
+	out <- prometheus.MustNewConstMetric(descInFlight, prometheus.GaugeValue, float64(inFlight))
+	out <- prometheus.MustNewConstMetric(descLimit, prometheus.GaugeValue, limit)
+	out <- prometheus.MustNewConstMetric(descShed, prometheus.CounterValue, float64(shed[full]), "overloaded")
+	out <- prometheus.MustNewConstMetric(descShed, prometheus.CounterValue, float64(shed[unfair]), "share")
+}

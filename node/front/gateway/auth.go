@@ -1,0 +1,74 @@
+package gateway
+
+import (
+	"context"
+	"crypto/subtle"
+	"strings"
+
+	"grapevine/services/social"
+)
+
+// Authenticator finds the account of a bearer token.
+type Authenticator interface {
+	Authenticate(ctx context.Context, token string) (social.Identity, error)
+}
+
+// HasCredentials reports whether the request claims an identity, validly or not.
+func (x *Exchange) HasCredentials() bool {
+	return x.Request.Header.Get("Authorization") != "" || x.policy.Token != ""
+}
+
+// Token returns the request's bearer token. The error is Unauthorized.
+func (x *Exchange) Token() (string, error) {
+	if token := x.bearer(); token != "" {
+		return token, nil
+	}
+	if x.HasCredentials() {
+		return "", NewError(Unauthorized, "Authorization", "must be Bearer TOKEN")
+	}
+	return "", NewError(Unauthorized, "Authorization", "send Authorization: Bearer TOKEN")
+}
+
+func (x *Exchange) bearer() string {
+	header := x.Request.Header.Get("Authorization")
+	if header == "" {
+		return x.policy.Token
+	}
+	if scheme, token, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
+		return strings.TrimSpace(token)
+	}
+	return ""
+}
+
+// Authenticate returns the account of the request's token.
+func (x *Exchange) Authenticate() (social.Identity, error) {
+	return x.authenticate(x.Request.Context())
+}
+
+func (x *Exchange) authenticate(ctx context.Context) (social.Identity, error) {
+	token, err := x.Token()
+	if err != nil {
+		return social.Identity{}, err
+	}
+	who, err := x.gateway.cfg.Users.Authenticate(ctx, token)
+	if err == nil && who.Anonymous() {
+		err = NewError(Unauthorized, "Authorization", "the token is of no account")
+	}
+	return who, err
+}
+
+// Revoked checks the token of a stream again, and reports whether it has expired or was
+// revoked. A token that cannot be checked now counts as valid.
+func (x *Exchange) Revoked(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, x.gateway.cfg.Timeout)
+	defer cancel()
+	_, err := x.authenticate(ctx)
+	return social.KindOf(err) == social.Unauthenticated
+}
+
+// IsOperator reports whether the request has the operator token. It takes the same time for
+// all tokens of the right length.
+func (x *Exchange) IsOperator() bool {
+	token, secret := x.bearer(), x.gateway.cfg.OperatorToken
+	return secret != "" && subtle.ConstantTimeCompare([]byte(token), []byte(secret)) == 1
+}

@@ -1,0 +1,162 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Class is a kind of error as clients see it.
+type Class struct {
+	Status int
+	Name   string // for programs
+	Title  string // for people
+	Retry  bool   // trying again in a second may help
+}
+
+// The classes of errors, in the order of their status.
+var (
+	BadRequest      = Class{http.StatusBadRequest, "bad-request", "Malformed request", false}
+	Unauthorized    = Class{http.StatusUnauthorized, "unauthenticated", "No valid token", false}
+	Forbidden       = Class{http.StatusForbidden, "forbidden", "Not yours to do", false}
+	NotFound        = Class{http.StatusNotFound, "not-found", "Not found", false}
+	WrongMethod     = Class{http.StatusMethodNotAllowed, "method-not-allowed", "Method not allowed", false}
+	BodyTimeout     = Class{http.StatusRequestTimeout, "request-timeout", "The request came too slowly", false}
+	Conflict        = Class{http.StatusConflict, "conflict", "Conflict", false}
+	TooLarge        = Class{http.StatusRequestEntityTooLarge, "too-large", "Too large", false}
+	NotJSON         = Class{http.StatusUnsupportedMediaType, "unsupported-media-type", "Not JSON", false}
+	Invalid         = Class{http.StatusUnprocessableEntity, "invalid", "Invalid input", false}
+	RateLimited     = Class{http.StatusTooManyRequests, "rate-limited", "Too many attempts", false}
+	Canceled        = Class{499, "canceled", "The client went away", false}
+	Internal        = Class{http.StatusInternalServerError, "internal", "Internal error", false}
+	Overloaded      = Class{http.StatusServiceUnavailable, "overloaded", "Too busy", true}
+	Unavailable     = Class{http.StatusServiceUnavailable, "unavailable", "Not reachable now", true}
+	Behind          = Class{http.StatusServiceUnavailable, "behind", "Your writes are not here yet", true}
+	UnderReplicated = Class{http.StatusServiceUnavailable, "durability", "Kept on fewer copies than asked for", false}
+	Uncertain       = Class{http.StatusServiceUnavailable, "uncertain", "It may or may not have been done", true}
+	NoSpace         = Class{http.StatusInsufficientStorage, "no-space", "Out of disk space", false}
+)
+
+// kinds maps the error kinds of services.
+var kinds = map[social.Kind]Class{
+	social.Invalid:         Invalid,
+	social.Unauthenticated: Unauthorized,
+	social.Forbidden:       Forbidden,
+	social.NotFound:        NotFound,
+	social.Conflict:        Conflict,
+	social.TooLarge:        TooLarge,
+	social.Overloaded:      Overloaded,
+	social.Unavailable:     Unavailable,
+	social.NoSpace:         NoSpace,
+}
+
+// causes maps errors of the store and of the context. The first entry found in an error's
+// chain applies. Entries marked specific take precedence over the social.Kind that a
+// service wrapped around them, because they tell a client more.
+var causes = []struct {
+	err      error
+	class    Class
+	specific bool
+	detail   string
+}{
+	{store.ErrDurability, UnderReplicated, true, "the write stands on %s and spreads to the other owners as they return; do not repeat it without an Idempotency-Key"},
+	{store.ErrBehind, Behind, true, "no reachable owner has seen the writes that the Grapevine-Session token names; try again, or leave the token out to read what is here"},
+	{store.ErrUncertain, Uncertain, true, "the node that took the write was lost before it answered; look whether it stands, or repeat it with the same Idempotency-Key"},
+	{store.ErrNoSpace, NoSpace, true, "a node is short of disk space: it refuses files first, and then all writes; free some space there, or add a node"},
+	{store.ErrOverloaded, Overloaded, true, "too many writes are waiting; try again later"},
+	{store.ErrEarlierBuild, Unavailable, true, "the owners of the data still run an earlier build, which does not know this; try again when the upgrade is finished"},
+	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or ask another node"},
+	{store.ErrNotFound, NotFound, false, "there is no such thing"},
+	{store.ErrExists, Conflict, false, "it exists already"},
+	{store.ErrTooLarge, TooLarge, false, "the write is too large"},
+	{store.ErrEngineClosed, Unavailable, false, "the node is shutting down; ask another node"},
+	{context.DeadlineExceeded, Unavailable, false, "the owners of the data did not answer in time; try again later"},
+	{context.Canceled, Canceled, false, "the request was given up"},
+}
+
+// Error is what a client is told of a failed request, in no particular format.
+type Error struct {
+	Class
+	Field  string      // the member, parameter or header that is wrong, if any
+	Detail string      // what is wrong, and what to do
+	Header http.Header // of the reply
+}
+
+func (e *Error) Error() string { return e.Detail }
+
+// NewError returns an Error with the headers of its class. Field may be empty.
+func NewError(c Class, field, detail string) *Error {
+	e := &Error{Class: c, Field: field, Detail: detail, Header: http.Header{}}
+	if c.Retry {
+		e.Header.Set("Retry-After", "1")
+	}
+	if c.Status == http.StatusUnauthorized {
+		e.Header.Set("WWW-Authenticate", `Bearer realm="grapevine"`)
+	}
+	return e
+}
+
+func internalError() *Error {
+	return NewError(Internal, "", "the fault is the node's; its log tells more under the request's id")
+}
+
+// Fail answers the request with an error, in the format of its front.
+func (x *Exchange) Fail(err error) {
+	e := x.Classify(err)
+	maps.Copy(x.Header(), e.Header)
+	x.front.WriteError(x, e)
+}
+
+// Classify returns what the client is told of any error. An unknown error is a bug in
+// Grapevine: it is logged under the request's id, and its text is not sent.
+func (x *Exchange) Classify(err error) *Error {
+	if known, ok := errors.AsType[*Error](err); ok {
+		return known
+	}
+	if limit, ok := errors.AsType[*ratelimit.Error](err); ok {
+		e := NewError(RateLimited, "", limit.Error())
+		e.Header.Set("Retry-After", strconv.FormatInt(ratelimit.Seconds(limit.RetryAfter), 10))
+		return e
+	}
+	entry := -1
+	for i := range causes {
+		if errors.Is(err, causes[i].err) {
+			entry = i
+			break
+		}
+	}
+	var said *social.Error
+	switch {
+	case entry >= 0 && causes[entry].specific:
+		return NewError(causes[entry].class, "", x.fill(causes[entry].detail))
+	case errors.As(err, &said) && said.Kind != social.Internal:
+		return NewError(kinds[said.Kind], said.Field, said.Detail)
+	case entry >= 0:
+		return NewError(causes[entry].class, "", causes[entry].detail)
+	}
+	x.gateway.cfg.Log.Error("request failed", "request", x.ID(), "method", x.Request.Method, "path", x.logPath(), "error", err)
+	return internalError()
+}
+
+// fill inserts the number of durable copies of the request's writes into detail.
+func (x *Exchange) fill(detail string) string {
+	if !strings.Contains(detail, "%s") {
+		return detail
+	}
+	switch n, wrote := x.store.Copies(); {
+	case !wrote:
+		return fmt.Sprintf(detail, "fewer copies than asked for")
+	case n == 1:
+		return fmt.Sprintf(detail, "1 durable copy")
+	default:
+		return fmt.Sprintf(detail, fmt.Sprintf("%d durable copies", n))
+	}
+}

@@ -1,0 +1,154 @@
+package gateway
+
+import (
+	"context"
+	"crypto/rand"
+	"net/http"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/node/ops/trace"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/store"
+)
+
+// Exchange is one request and its reply. As the http.ResponseWriter, it adds the session
+// token and the number of copies just before the header is sent.
+type Exchange struct {
+	// Request has the timeout, the trace, the store.Request and the client's address in its
+	// context. A front that routes a copy puts that here, so that logs and metrics get its Pattern.
+	Request *http.Request
+
+	gateway *Gateway
+	front   Front
+	policy  Policy
+	w       http.ResponseWriter
+	client  context.Context // done when the client disconnects
+	start   time.Time
+	store   store.Request // the client's options for the store, and the results
+	span    *trace.Span   // nil without tracing
+	body    []byte
+
+	status  int   // 0 until the header is written
+	written int64 // bytes of the reply's body
+	unread  bool  // a part of the request's body may still come
+	paced   bool  // the reply has a deadline for each write instead of one for the whole
+}
+
+// serve takes a request through all steps.
+func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
+	cfg := &x.gateway.cfg
+	x.w, x.Request, x.client, x.start = w, r, r.Context(), time.Now()
+	x.store.ID, x.store.Brief = requestID(r), !x.policy.Stream && x.policy.LongPoll == 0
+	ctx, cancel := context.WithTimeout(r.Context(), cfg.Timeout+x.policy.LongPoll)
+	defer cancel()
+	ctx, x.span = cfg.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.ID())
+	x.Request = r.WithContext(ratelimit.WithClient(store.WithRequest(ctx, &x.store), x.ClientAddress()))
+	defer x.finish()
+
+	h := w.Header()
+	h.Set(client.HeaderRequestID, x.ID())
+	h.Set("Cache-Control", "no-store")
+	h.Set("X-Content-Type-Options", "nosniff")
+	x.allowOrigin()
+	x.awaitBody()
+	if err := x.resumeSession(); err != nil {
+		x.Fail(err)
+		return
+	}
+	if err := x.bufferBody(); err != nil {
+		x.Fail(err)
+		return
+	}
+	leave, err := x.admit()
+	if err != nil {
+		x.Fail(err)
+		return
+	}
+	defer leave()
+	x.front.Serve(x)
+}
+
+// requestID returns the client's request id if it is safe to log, or else a new one.
+func requestID(r *http.Request) string {
+	id := r.Header.Get(client.HeaderRequestID)
+	if id == "" || len(id) > store.MaxRequestID || strings.ContainsFunc(id, func(c rune) bool { return c <= ' ' || c > '~' || c == '"' }) {
+		return rand.Text()
+	}
+	return id
+}
+
+// resumeSession reads the session tokens of the request.
+func (x *Exchange) resumeSession() error {
+	if !x.policy.Session {
+		return nil
+	}
+	// A browser joins headers of one name with commas. A token has none.
+	for token := range strings.SplitSeq(strings.Join(x.Request.Header.Values(client.HeaderSession), ","), ",") {
+		if token = strings.TrimSpace(token); token != "" && x.store.Resume(token) != nil {
+			return NewError(BadRequest, client.HeaderSession, "no node issued this session token; send back the one of the latest reply, or none")
+		}
+	}
+	return nil
+}
+
+// ID returns the id under which the request is logged on all nodes.
+func (x *Exchange) ID() string { return x.store.ID }
+
+// Status returns the status of the reply, or 0 if its header has not been written.
+func (x *Exchange) Status() int { return x.status }
+
+// ClientContext returns a context without the request's timeout, for streams. It ends when
+// the client disconnects.
+func (x *Exchange) ClientContext() context.Context { return x.client }
+
+// Header implements http.ResponseWriter.
+func (x *Exchange) Header() http.Header { return x.w.Header() }
+
+// WriteHeader implements http.ResponseWriter.
+func (x *Exchange) WriteHeader(status int) {
+	if x.status == 0 {
+		x.status = status
+		x.Header().Set(client.HeaderSession, x.store.Token())
+		if copies, wrote := x.store.Copies(); wrote {
+			x.Header().Set(client.HeaderCopies, strconv.Itoa(copies))
+		}
+	}
+	x.w.WriteHeader(status)
+}
+
+// Write implements http.ResponseWriter.
+func (x *Exchange) Write(b []byte) (int, error) {
+	if x.status == 0 {
+		x.WriteHeader(http.StatusOK)
+	}
+	n, err := x.w.Write(b)
+	x.written += int64(n)
+	return n, err
+}
+
+// Unwrap gives http.ResponseController access to the connection.
+func (x *Exchange) Unwrap() http.ResponseWriter { return x.w }
+
+// finish ends an exchange, including one whose handler panicked.
+func (x *Exchange) finish() {
+	p := recover()
+	if p != nil && p != http.ErrAbortHandler {
+		x.gateway.cfg.Log.Error("handler panicked", "request", x.ID(), "method", x.Request.Method,
+			"path", x.logPath(), "panic", p, "stack", string(debug.Stack()))
+	}
+	begun := x.status != 0
+	if p != nil && !begun {
+		x.Fail(internalError())
+	} else if !begun {
+		x.WriteHeader(http.StatusOK)
+	}
+	x.setFinalDeadlines()
+	x.observe(time.Since(x.start))
+	if p != nil && begun {
+		panic(http.ErrAbortHandler) // a cut connection shows the client that the reply is incomplete
+	}
+}

@@ -1,0 +1,165 @@
+// Package gateway does for every HTTP API of a node what does not depend on the API:
+// request ids, session tokens, authentication, admission, deadlines, trusted proxies,
+// CORS, compression, logs, metrics and traces. It knows no paths and no format of replies.
+// An API is a Front, which says how each request is treated, serves it, and renders errors.
+package gateway
+
+import (
+	"cmp"
+	"compress/gzip"
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"github.com/klauspost/compress/gzhttp"
+	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/time/rate"
+
+	"grapevine/node/ops/trace"
+)
+
+// Defaults and limits.
+const (
+	DefaultMaxInFlight = 2048
+	DefaultTimeout     = 10 * time.Second
+	MaxHeader          = 32 << 10        // bytes of a request's line and headers
+	IdleTimeout        = 2 * time.Minute // of a connection between requests
+
+	// maxLongPolls bounds the long polls at once. A node accepts no more than 512 requests
+	// from a peer, and each long poll may hold one.
+	maxLongPolls = 400
+)
+
+// Config configures a Gateway. Users is required.
+type Config struct {
+	Users Authenticator
+	// OperatorToken identifies the operator. If it is empty, nobody is the operator.
+	OperatorToken string
+	// MaxInFlight bounds the requests served at once and, separately, the requests whose
+	// bodies are still being read; 0 means DefaultMaxInFlight. The limit falls while
+	// requests take longer than a second.
+	MaxInFlight int
+	// Timeout bounds the duration of a request; 0 means DefaultTimeout.
+	Timeout time.Duration
+	// TrustedProxies are the networks of proxies whose forwarding headers are believed.
+	TrustedProxies []netip.Prefix
+	// Log receives requests and errors; nil means slog.Default(). Queries, headers and bodies
+	// are never logged.
+	Log *slog.Logger
+	// Tracer and Metrics may be nil.
+	Tracer  *trace.Tracer
+	Metrics prometheus.Registerer
+}
+
+// Front is an HTTP API.
+type Front interface {
+	// Policy says how a request is treated. It does not read the body.
+	Policy(r *http.Request) Policy
+	// Serve answers a request that was admitted.
+	Serve(x *Exchange)
+	// WriteError writes the status and body of an error reply. Its headers are already set.
+	WriteError(x *Exchange, e *Error)
+}
+
+// Policy is how the gateway treats a request. The zero Policy is that of a short request
+// whose body the front reads itself.
+type Policy struct {
+	// Exempt requests bypass admission, as the operator's do.
+	Exempt bool
+	// Stream marks a reply that lasts until one side ends it. It bypasses admission, so the
+	// front must bound their number.
+	Stream bool
+	// LongPoll is how long the request may wait for something to happen, on top of the
+	// timeout. Long polls have a concurrency limit of their own.
+	LongPoll time.Duration
+	// Slow requests take long for reasons other than load, so they do not lower the
+	// concurrency limit.
+	Slow bool
+	// Session makes reads reflect the writes that the request's session token names.
+	Session bool
+	// MaxBody, if positive, has a body of up to so many bytes read before admission, so that
+	// a slow sender does not hold a place. Exchange.Body returns it.
+	MaxBody int64
+	// Compress allows gzip and zstd for JSON and HTML of 1 KiB or more. Only replies to GET
+	// are compressed: those to POST may contain secrets, which their length could reveal (BREACH).
+	Compress bool
+	// CORS, if not nil, lets pages of any origin make the request.
+	CORS *CORS
+	// Token is a bearer token that the front found elsewhere in the request. The
+	// Authorization header takes precedence.
+	Token string
+	// LogPath replaces the path in logs, for one that contains a secret.
+	LogPath string
+}
+
+// Gateway is shared by the fronts of a node, so that they share its limits.
+type Gateway struct {
+	cfg       Config
+	admission *admission
+	longPolls *admission
+	bodies    *semaphore.Weighted // requests whose bodies are being read
+	durations *prometheus.HistogramVec
+	slowLog   *rate.Limiter
+	compress  func(http.Handler) http.HandlerFunc
+}
+
+// New returns a Gateway. It fails if its metrics are already registered.
+func New(cfg Config) (*Gateway, error) {
+	cfg.MaxInFlight = cmp.Or(cfg.MaxInFlight, DefaultMaxInFlight)
+	cfg.Timeout = cmp.Or(cfg.Timeout, DefaultTimeout)
+	cfg.Log = cmp.Or(cfg.Log, slog.Default())
+	compress, err := gzhttp.NewWrapper(gzhttp.ContentTypes([]string{"application/json", "text/html"}), gzhttp.CompressionLevel(gzip.BestSpeed))
+	if err != nil {
+		return nil, fmt.Errorf("gateway: set up compression: %w", err)
+	}
+	g := &Gateway{
+		cfg: cfg, admission: newAdmission(cfg.MaxInFlight), longPolls: newAdmission(maxLongPolls),
+		bodies: semaphore.NewWeighted(int64(cfg.MaxInFlight)), durations: newDurations(),
+		slowLog: rate.NewLimiter(slowLines, slowLines), compress: compress,
+	}
+	if cfg.Metrics == nil {
+		return g, nil
+	}
+	for _, c := range []prometheus.Collector{g.durations, g.admission} {
+		if err := cfg.Metrics.Register(c); err != nil {
+			return nil, fmt.Errorf("gateway: register metrics: %w", err)
+		}
+	}
+	return g, nil
+}
+
+// Mount returns the handler of a front.
+func (g *Gateway) Mount(f Front) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		x := &Exchange{gateway: g, front: f, policy: f.Policy(r)}
+		if x.policy.Compress && r.Method == http.MethodGet {
+			g.compress(http.HandlerFunc(x.serve))(w, r)
+			return
+		}
+		x.serve(w, r)
+	})
+}
+
+type connectionKey struct{}
+
+// Server returns an HTTP server for mounted fronts. It bounds the size and time of headers,
+// idle connections, and slow readers, which would otherwise hold their places among the
+// requests in flight.
+func Server(h http.Handler, log *slog.Logger) *http.Server {
+	return &http.Server{
+		Handler:           h,
+		ReadHeaderTimeout: 5 * time.Second,
+		WriteTimeout:      StallTimeout,
+		IdleTimeout:       IdleTimeout,
+		MaxHeaderBytes:    MaxHeader,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+			return context.WithValue(ctx, connectionKey{}, c)
+		},
+	}
+}

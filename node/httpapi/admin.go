@@ -1,0 +1,41 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"grapevine/node/client"
+	"grapevine/node/front/gateway"
+)
+
+type adminKey struct{}
+
+// PublicListener returns the base context of a listener that serves nothing for operators.
+// They are served by another listener, at the URL admin.
+func PublicListener(ctx context.Context, admin string) context.Context {
+	return context.WithValue(ctx, adminKey{}, admin)
+}
+
+// adminOf returns the URL at which operators are served, or "" if that is where the
+// request came in.
+func adminOf(ctx context.Context) string {
+	admin, _ := ctx.Value(adminKey{}).(string)
+	return admin
+}
+
+var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: client.KindApart, Title: "Served at another address"}
+
+// checkListener refuses a request that only the admin listener serves. Only operators are
+// told where that is.
+func (x *exchange) checkListener() error {
+	admin := adminOf(x.r.Context())
+	if admin == "" || !client.IsForOperators(x.r.URL.Path) {
+		return nil
+	}
+	if !x.IsOperator() {
+		return gateway.NewError(adminOnly, "", "the node serves this only at the address of its --admin")
+	}
+	e := gateway.NewError(adminOnly, "", "the node serves this only at "+admin)
+	e.Header.Set(client.HeaderAdmin, admin)
+	return e
+}

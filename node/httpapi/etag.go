@@ -1,0 +1,50 @@
+package httpapi
+
+import (
+	"encoding/hex"
+	"net/http"
+
+	"github.com/zeebo/xxh3"
+
+	"grapevine/node/front/console"
+)
+
+// WriteHeader implements http.ResponseWriter. JSON in reply to a GET gets an ETag, so its header
+// waits for the body, all of which must come with the first Write.
+func (x *exchange) WriteHeader(status int) {
+	x.awaitsETag = status == http.StatusOK && x.Status() == 0 && x.Header().Get("Content-Type") == "application/json" &&
+		(x.r.Method == http.MethodGet || x.r.Method == http.MethodHead)
+	if !x.awaitsETag {
+		x.Exchange.WriteHeader(status)
+	}
+}
+
+// Write implements http.ResponseWriter.
+func (x *exchange) Write(b []byte) (int, error) {
+	if x.Status() == 0 {
+		x.WriteHeader(http.StatusOK)
+	}
+	if x.awaitsETag {
+		x.awaitsETag = false
+		x.writeETag(b)
+	}
+	if x.Status() == http.StatusNotModified {
+		return len(b), nil
+	}
+	return x.Exchange.Write(b)
+}
+
+// writeETag sends the header of a reply with this body, or 304 if the client has the body already.
+// Every node gives a body the same ETag. It is weak, because the body may be compressed.
+func (x *exchange) writeETag(body []byte) {
+	sum := xxh3.Hash128(body).Bytes()
+	h, tag, status := x.Header(), `"`+hex.EncodeToString(sum[:])+`"`, http.StatusOK
+	h.Set("Cache-Control", "private, no-cache") // a browser may keep it, and asks each time
+	h.Set("ETag", "W/"+tag)
+	if console.Matches(x.r.Header.Get("If-None-Match"), tag) {
+		status = http.StatusNotModified
+		h.Del("Content-Type")
+		h.Del("Content-Length")
+	}
+	x.Exchange.WriteHeader(status)
+}

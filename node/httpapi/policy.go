@@ -1,0 +1,82 @@
+package httpapi
+
+import (
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/node/front/gateway"
+	"grapevine/services/social"
+)
+
+// Policy implements gateway.Front.
+func (a *api) Policy(r *http.Request) gateway.Policy {
+	path := r.URL.Path
+	p := gateway.Policy{
+		Exempt:   isProbe(path) || isConsole(path),
+		Stream:   isLive(path),
+		Slow:     checksPassword(r) || isUpload(r) || strings.HasSuffix(path, "/export") || isPreview(path) || isContent(path),
+		Compress: !isLive(path) && !isContent(path),
+		LogPath:  loggedPath(r),
+	}
+	if !isVersioned(path) {
+		return p
+	}
+	p.Session = true
+	if r.Body != http.NoBody && !isUpload(r) && a.hasRoute(r) {
+		p.MaxBody = MaxBody
+	}
+	if !strings.HasPrefix(path, "/v1/cluster/") {
+		p.CORS = &cors
+	}
+	if isLease(r) {
+		p.LongPoll = social.MaxLeaseWait * time.Second
+	}
+	if path == streamPath {
+		p.Token = r.URL.Query().Get("access_token")
+	}
+	return p
+}
+
+var cors = gateway.CORS{
+	RequestHeaders: strings.Join([]string{
+		"Authorization", "Content-Type", "If-None-Match", "Last-Event-ID", client.HeaderIdempotency, client.HeaderRequestID, client.HeaderSession,
+		"Traceparent", "Tracestate",
+	}, ", "),
+	ReplyHeaders: strings.Join([]string{
+		"ETag", "Location", "RateLimit", "RateLimit-Policy", "Retry-After", client.HeaderCopies, client.HeaderRequestID, client.HeaderSession,
+	}, ", "),
+}
+
+// isVersioned reports whether a path belongs to the API proper, unlike probes, docs and the console.
+func isVersioned(path string) bool { return strings.HasPrefix(path, "/v1/") }
+
+// isLive reports whether a path is that of a stream that lasts until one side ends it.
+func isLive(path string) bool { return path == streamPath || path == changesPath }
+
+// isProbe reports whether a path must be served even when the node is too busy for
+// anything else.
+func isProbe(path string) bool {
+	return path == "/healthz" || path == "/readyz" || path == "/metrics"
+}
+
+// checksPassword reports whether a request hashes a password, for which it waits in a queue
+// that has a bound of its own.
+func checksPassword(r *http.Request) bool {
+	switch r.Method + " " + r.URL.Path {
+	case "POST /v1/users", "POST /v1/sessions", "POST /v1/appeals":
+		return true
+	}
+	switch r.Method + " " + path.Base(r.URL.Path) {
+	case "PUT password", "PUT email", "POST two-factor", "POST disable":
+		return true
+	}
+	return strings.HasPrefix(r.URL.Path, resetsPath)
+}
+
+// isUpload reports whether a request's body has limits of its own.
+func isUpload(r *http.Request) bool {
+	return r.URL.Path == restorePath || r.URL.Path == bulkPath || isImport(r) || isMediaUpload(r)
+}
