@@ -3,6 +3,8 @@ package libp2pnet
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -73,23 +75,40 @@ func TestAPeerGetsMessagesAgainAfterOneOfTheTwoGossipStreamsEnded(t *testing.T) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := hosts[1].Join("renewed", func(p2p.NodeID, []byte) {}); err != nil {
+	var received atomic.Bool
+	if _, err := hosts[1].Join("renewed", func(p2p.NodeID, []byte) { received.Store(true) }); err != nil {
 		t.Fatal(err)
 	}
 	known := func() bool { return len(publisher.(*topic).topic.ListPeers()) == 1 }
+	settled := func() bool {
+		return !slices.ContainsFunc(hosts, func(h *Host) bool {
+			h.wantedMu.Lock()
+			defer h.wantedMu.Unlock()
+			return len(h.forgotten) > 0
+		})
+	}
 	eventually(t, "the subscription is known", known)
-	for _, c := range hosts[0].swarm.Conns() {
-		for _, s := range c.GetStreams() {
-			if strings.HasPrefix(string(s.Protocol()), "/meshsub/") && s.Stat().Direction == network.DirOutbound {
-				_ = s.Reset()
+	// The subscription came on the peer's stream, so this host's may not be open yet.
+	eventually(t, "the subscription is forgotten", func() bool {
+		if !known() {
+			return true
+		}
+		for _, c := range hosts[0].swarm.Conns() {
+			for _, s := range c.GetStreams() {
+				if strings.HasPrefix(string(s.Protocol()), "/meshsub/") && s.Stat().Direction == network.DirOutbound {
+					_ = s.Reset()
+				}
 			}
 		}
-	}
-	eventually(t, "the subscription is forgotten", func() bool { return !known() })
-	eventually(t, "the subscription is known again", known)
-	if n := counted(hosts[0].metrics.gossipRenewed); n != 1 {
-		t.Errorf("%v connections were made anew, want 1", n)
-	}
+		return false
+	})
+	// One reconnect may not be enough: see strangers.
+	eventually(t, "the subscription is known again, and no reconnect is pending", func() bool { return known() && settled() })
+	n := 0
+	eventually(t, "a message arrives", func() bool {
+		n++
+		return publisher.Publish(within(t), fmt.Append(nil, n)) == nil && received.Load()
+	})
 }
 
 func TestAPanicOfAReceiverIsCountedAndTheNextMessageArrives(t *testing.T) {

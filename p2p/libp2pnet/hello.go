@@ -27,6 +27,9 @@ func (h *Host) forget(pid peer.ID) {
 // strangers returns the peers whose connections must begin anew, since their subscriptions
 // are still unknown. It reports whether it must be called again later. The caller holds
 // wantedMu.
+//
+// On a busy machine, the new connection may bring the subscriptions before gossipsub has handled
+// the end of the old one. It then forgets them again, and the peer is returned once more.
 func (h *Host) strangers(now time.Time) (renew []peer.ID, again bool) {
 	for pid, since := range h.forgotten {
 		switch {
