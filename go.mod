@@ -20,6 +20,7 @@ require (
 	github.com/gen2brain/heic v0.4.5 // reads HEIC, without C; it embeds libheif and libde265, which are under the LGPL
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with times of one length, and lists that are never null
 	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP server that versitygw is written for
+	github.com/gomodule/redigo v1.9.3 // Redis, which the benchmark compares with
 	github.com/google/flatbuffers v25.2.10+incompatible // the index of a table of Badger
 	github.com/hashicorp/go-msgpack/v2 v2.1.5 // memberlist's own encoding, to refuse what would harm it
 	github.com/hashicorp/memberlist v0.7.0 // who is alive (SWIM)
@@ -41,7 +42,6 @@ require (
 	github.com/prometheus/client_model v0.6.3 // reading metrics: the figures that a node tells of itself
 	github.com/prometheus/procfs v0.22.0 // what the kernel counts of processes
 	github.com/rclone/gofakes3 v0.0.12 // tests: an object store in the process
-	github.com/redis/go-redis/v9 v9.24.1 // Redis, likewise
 	github.com/rogpeppe/go-internal v1.16.0 // testscript: CLI tests that double as the manual
 	github.com/schollz/progressbar/v3 v3.19.1 // progress of the testnet
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations where nothing is left to chance
@@ -164,7 +164,6 @@ require (
 	go.opentelemetry.io/otel v1.44.0 // indirect
 	go.opentelemetry.io/otel/metric v1.44.0 // indirect
 	go.opentelemetry.io/otel/trace v1.44.0 // indirect
-	go.uber.org/atomic v1.12.0 // indirect
 	golang.org/x/exp v0.0.0-20260718201538-764159d718ef // indirect
 	golang.org/x/tools v0.52.0 // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260526163538-3dc84a4a5aaa // indirect

@@ -9,10 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"time"
 
+	"github.com/gomodule/redigo/redis"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/redis/go-redis/v9"
 )
 
 // homeLength is how many posts each home keeps.
@@ -24,7 +25,7 @@ type Homes struct {
 	dir             string
 	postgres, redis *server
 	posts           *pgxpool.Pool
-	homes           *redis.Client
+	homes           *redis.Pool
 }
 
 // StartHomes starts both servers with their default settings, for so many clients at once.
@@ -112,8 +113,15 @@ func (h *Homes) startRedis(ctx context.Context, dir string, clients int) error {
 	if err != nil {
 		return err
 	}
-	h.homes = redis.NewClient(&redis.Options{Addr: fmt.Sprint("127.0.0.1:", free[0]), PoolSize: clients})
-	return h.redis.await(ctx, func(ctx context.Context) error { return h.homes.Ping(ctx).Err() })
+	h.homes = &redis.Pool{MaxIdle: clients, DialContext: func(ctx context.Context) (redis.Conn, error) {
+		return redis.DialContext(ctx, "tcp", fmt.Sprint("127.0.0.1:", free[0]), redis.DialReadTimeout(time.Minute))
+	}}
+	return h.redis.await(ctx, func(context.Context) error {
+		conn := h.homes.Get()
+		defer conn.Close()
+		_, err := conn.Do("PING")
+		return err
+	})
 }
 
 func home(user int) string { return "home:" + strconv.Itoa(user) }
@@ -124,13 +132,14 @@ func (h *Homes) Post(ctx context.Context, author int, text string, readers []int
 	if err := h.posts.QueryRow(ctx, `INSERT INTO posts (author, text) VALUES ($1, $2) RETURNING id`, author, text).Scan(&id); err != nil {
 		return err
 	}
-	_, err := h.homes.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for _, reader := range readers {
-			p.LPush(ctx, home(reader), id)
-			p.LTrim(ctx, home(reader), 0, homeLength-1)
+	conn := h.homes.Get()
+	defer conn.Close()
+	for _, reader := range readers {
+		if err := errors.Join(conn.Send("LPUSH", home(reader), id), conn.Send("LTRIM", home(reader), 0, homeLength-1)); err != nil {
+			return err
 		}
-		return nil
-	})
+	}
+	_, err := conn.Do("") // sends the pipeline, and reads its replies
 	return err
 }
 
@@ -143,15 +152,10 @@ type Row struct {
 
 // Home returns the newest posts of a user's home.
 func (h *Homes) Home(ctx context.Context, user, limit int) ([]Row, error) {
-	listed, err := h.homes.LRange(ctx, home(user), 0, int64(limit-1)).Result()
-	if err != nil {
+	conn := h.homes.Get()
+	ids, err := redis.Int64s(conn.Do("LRANGE", home(user), 0, limit-1))
+	if err = errors.Join(err, conn.Close()); err != nil {
 		return nil, err
-	}
-	ids := make([]int64, len(listed))
-	for i, s := range listed {
-		if ids[i], err = strconv.ParseInt(s, 10, 64); err != nil {
-			return nil, err
-		}
 	}
 	rows, err := h.posts.Query(ctx, `SELECT id, author, text FROM posts WHERE id = ANY($1) ORDER BY id DESC`, ids)
 	if err != nil {
