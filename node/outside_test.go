@@ -33,7 +33,7 @@ func TestAGoProgramOutsideTheModuleIsBuiltAsTheReadmeSays(t *testing.T) {
 	}
 	node := settle(t, 1, 2, "").nodes[0].HTTP
 	shell := exec.CommandContext(t.Context(), "sh", "-e")
-	shell.Dir, shell.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=", "GOFLAGS=-buildvcs=false")
+	shell.Dir, shell.Env = dir, append(os.Environ(), "GOWORK=", "GOFLAGS=-buildvcs=false")
 	shell.Stdin = strings.NewReader(strings.ReplaceAll(lines, "127.0.0.1:PORT", node))
 	if out, err := shell.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), " Hello from Go.\n") {
 		t.Errorf("%v: %s", err, out)
