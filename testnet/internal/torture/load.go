@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"grapevine/node/ops/loadgen"
@@ -24,6 +25,8 @@ type crowd struct {
 	pause sync.RWMutex // held for reading during an act, and for writing to pause the load
 	rate  float64      // acts per second of all clients
 	seed  uint64
+	// textOnly is set while some node runs a build without uploads, which answers them with 404.
+	textOnly atomic.Bool
 }
 
 // actor is a client that acts for every n-th person.
@@ -71,7 +74,7 @@ func (c *actor) act(ctx context.Context) {
 	p, other := mine[c.rng.IntN(len(mine))], all[c.rng.IntN(len(all))]
 	n := c.some(p)
 	switch draw := c.rng.IntN(100); {
-	case draw < 5:
+	case draw < 5 && !c.textOnly.Load():
 		c.PostSound(ctx, c.nodes, p, c.text("sound"))
 	case draw < 30 || n == nil:
 		c.Post(ctx, c.nodes, p, c.text("post"))

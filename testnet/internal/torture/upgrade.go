@@ -40,6 +40,7 @@ type upgrade struct {
 func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u := &upgrade{run: newRun(cfg.Config), to: cfg.To, between: cfg.Between}
 	u.owing = true
+	u.load.textOnly.Store(true)
 	return u.perform(ctx, func(ctx context.Context) error {
 		if err := u.roll(ctx); err != nil {
 			return err
@@ -86,6 +87,9 @@ func (u *upgrade) exchange(ctx context.Context, index int) error {
 // mix continues the load for a while with the given number of nodes on the later build,
 // and then compares all answers.
 func (u *upgrade) mix(ctx context.Context, later int) error {
+	if err := u.findUploads(ctx); err != nil {
+		return err
+	}
 	rest := u.act(ctx, later)
 	if err := u.wait(ctx, time.Since(u.begun)-u.paused+u.between); err != nil {
 		return err
@@ -103,6 +107,17 @@ func (u *upgrade) mix(ctx context.Context, later int) error {
 	if later == u.Nodes {
 		u.whole(ctx)
 	}
+	return nil
+}
+
+// findUploads lets the load upload sounds once all nodes have that route, which came with wire 3.
+func (u *upgrade) findUploads(ctx context.Context) error {
+	for _, n := range u.load.nodes.All() {
+		if health, err := n.Health(ctx); err != nil || health.Formats.Wire < 3 {
+			return err
+		}
+	}
+	u.load.textOnly.Store(false)
 	return nil
 }
 
@@ -132,7 +147,7 @@ func (u *upgrade) told(ctx context.Context) error {
 }
 
 // listen checks the nodes' logs and the errors that clients received. An error in a log
-// is a fault, and so is a 5xx answer other than 503.
+// is a fault, and so is a 5xx answer other than 503, and a write that was answered with 404.
 func (u *upgrade) listen() error {
 	for i := range u.Nodes {
 		lines, err := complaints(u.cluster.Log(i + 1))
@@ -144,7 +159,7 @@ func (u *upgrade) listen() error {
 		}
 	}
 	for what, n := range u.counts().Errors {
-		if strings.Contains(what, ": 5") && !strings.HasSuffix(what, ": 503") {
+		if strings.Contains(what, ": 5") && !strings.HasSuffix(what, ": 503") || what == people.Writes+": 404" {
 			u.report.Faults = append(u.report.Faults, people.Fault{Kind: people.Complaint, Thing: what, Detail: fmt.Sprintf("%d times", n)})
 		}
 	}
