@@ -126,7 +126,7 @@ func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) 
 	if err != nil {
 		return err
 	}
-	if err := d.deliver(ctx, author, id, audience, true); err != nil {
+	if err := d.deliver(ctx, author, id, row, audience, true); err != nil {
 		return err
 	}
 	if err := d.link(ctx, author, id, row, true); err != nil {

@@ -19,8 +19,9 @@ import (
 // errTooMany stops a delivery at the push limit.
 var errTooMany = errors.New("more followers than posts are pushed to")
 
-// deliver adds a post to the homes of its readers, or removes it if entry is false.
-func (d *derivation) deliver(ctx context.Context, author, id string, a schema.Audience, entry bool) error {
+// deliver adds a post to the homes of its readers, or removes it if entry is false. Listed is its
+// author post row.
+func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt.Row, a schema.Audience, entry bool) error {
 	if a.Visibility == social.Direct {
 		return d.address(ctx, author, id, a.Mentions, entry)
 	}
@@ -30,6 +31,9 @@ func (d *derivation) deliver(ctx context.Context, author, id string, a schema.Au
 	}
 	if r.highFollower != 0 && (entry || social.TimeOf(id).After(r.highFollower.Time())) {
 		return nil // merged when homes are read, and never pushed
+	}
+	if made, _ := listed.First(); entry && made.Time < r.restored {
+		return d.redeliver(ctx, author, id, made.Time)
 	}
 	readers := 0
 	visit := func(follower string) error {
@@ -210,7 +214,14 @@ func (d *derivation) fillHome(ctx context.Context, author, follower string, foll
 	if err != nil {
 		return err
 	}
+	since, err := d.restoredFollow(follower, author)
+	if err != nil {
+		return err
+	}
 	for _, e := range newest {
+		if made, _ := e.Row.First(); made.Time < since {
+			continue
+		}
 		if err := visit(e); err != nil {
 			return err
 		}

@@ -38,7 +38,7 @@ func (d *derivation) late(ctx context.Context, k store.Key) (row crdt.Row, late 
 		return row, true, d.add(ctx, present(k, false))
 	}
 	if thing, ok := schema.Thing(k); ok {
-		if gone, err := d.deleted(thing); err != nil || !gone {
+		if gone, err := d.deleted(thing, row); err != nil || !gone {
 			return row, false, err
 		}
 		return row, true, d.end(ctx, store.Entry{Key: k, Row: row})
@@ -71,16 +71,24 @@ func (d *derivation) departed(user string) (bool, error) {
 }
 
 // errDoubt postpones the consequences of one row.
-var errDoubt = errors.New("an owner that is out of reach may have what the row lies under")
+var errDoubt = errors.New("what the row lies under may still arrive")
 
 // doubtFor is how long a row may be in doubt. Its change holds back the cursor meanwhile.
 const doubtFor = 10 * time.Minute
 
 // deleted is gone for a row under which others lie, which cannot be derived again once they are
-// removed. While an owner is out of reach, it returns errDoubt instead of true.
-func (d *derivation) deleted(thing store.Key) (bool, error) {
+// removed. It returns errDoubt instead of true while an owner is out of reach, and while a
+// restore that brought the row below may still bring the thing.
+func (d *derivation) deleted(thing store.Key, below crdt.Row) (bool, error) {
 	if row, err := d.get(thing); err != nil || row.Exists() {
 		return false, err
+	}
+	restored, err := d.restoredAt(thing.Slot)
+	if err != nil {
+		return false, err
+	}
+	if below.Time() < restored && thing.Family != schema.FamilyPost && !d.overdue { // posts are restored first
+		return false, errDoubt
 	}
 	everyone := schema.Everyone(d.reads)
 	if _, err := d.rows.Get(everyone, thing); !errors.Is(err, store.ErrNotFound) {

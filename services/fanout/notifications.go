@@ -65,9 +65,16 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 		return err
 	}
 	id := told.ID(user, cause.At)
-	if !d.again { // else its webhooks may still have to be told
-		if there, err := d.get(schema.Notification(user, id)); err != nil || there.Exists() {
-			return err // it came with a restored backup
+	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.Notification(user, id), schema.Restored(k.Slot)})
+	if err != nil {
+		return err
+	}
+	switch exists, restored := rows[0].Exists(), cause.At < rows[1].Time(); {
+	case exists && !d.again: // else its webhooks may still have to be told
+		return nil
+	case !exists && restored:
+		if before, err := d.notifiedBefore(user, told, cause.At); err != nil || before {
+			return err
 		}
 	}
 	err = d.add(ctx, store.Mutation{Key: schema.Notification(user, id), Op: store.Put, Value: schema.EncodeTold(told)})

@@ -80,7 +80,7 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	if err != nil {
 		return err
 	}
-	if err := d.deliver(ctx, author, id, audience, false); err != nil {
+	if err := d.deliver(ctx, author, id, row, audience, false); err != nil {
 		return err
 	}
 	if err := d.link(ctx, author, id, row, false); err != nil {

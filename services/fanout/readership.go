@@ -12,6 +12,7 @@ import (
 // readership says to whose homes the posts of an author go.
 type readership struct {
 	highFollower hlc.Timestamp // when the author became so; 0 if never
+	restored     hlc.Timestamp // when a backup was restored into the author's slot; 0 if never
 	followers    []string      // unless there are many
 	many         bool          // they must be scanned: the author is high-follower, or they fill a page
 }
@@ -52,7 +53,7 @@ func (rs *readerships) of(ctx context.Context, author string) (readership, error
 }
 
 func (rs *readerships) read(ctx context.Context, author string) (readership, error) {
-	marks, err := rs.rows.GetMany(ctx, []store.Key{schema.HighFollower(author)})
+	marks, err := rs.rows.GetMany(ctx, []store.Key{schema.HighFollower(author), schema.Restored(schema.User(author).Slot)})
 	if err != nil {
 		return readership{}, err
 	}
@@ -61,9 +62,9 @@ func (rs *readerships) read(ctx context.Context, author string) (readership, err
 	}
 	page, err := rs.rows.Scan(ctx, schema.Of(schema.FamilyFollower, author, "", false, pageRows))
 	if len(page) == pageRows {
-		return readership{many: true}, err
+		return readership{restored: marks[1].Time(), many: true}, err
 	}
-	return readership{followers: schema.Others(page)}, err
+	return readership{restored: marks[1].Time(), followers: schema.Others(page)}, err
 }
 
 // Invalidate is a store.Invalidator.

@@ -122,13 +122,21 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 		_, err := b.Blocks.Put(ctx, data)
 		return client.Restored{}, err
 	}
+	if only != client.RestoreCauses {
+		if _, _, err := b.Store.Restore(ctx, schema.RestoreMarks(rows, time.Now())); err != nil {
+			return client.Restored{}, err
+		}
+	}
 	if only != "" {
 		rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return isResult(e.Key.Family) != (only == client.RestoreResults) })
 	}
 	out := client.Restored{Rows: len(rows)}
 	// Partitions are backed up one after another, so a follow may have ended between the
-	// backup of its partition and that of its reverse index row. The reverse index rows are derived again.
-	rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return e.Key.Family == schema.FamilyFollower })
+	// backup of its partition and that of its follower row. Follower rows are derived again, and
+	// the marks of an earlier restore are replaced.
+	rows = slices.DeleteFunc(rows, func(e store.Entry) bool {
+		return e.Key.Family == schema.FamilyFollower || e.Key.Family == schema.FamilyRestored
+	})
 	out.Restored, out.Copies, err = b.Store.Restore(ctx, rows)
 	if err != nil {
 		return out, err

@@ -101,6 +101,9 @@ const (
 	FamilyChannel       store.Family = 95
 	FamilyChannelMember store.Family = 96
 	FamilyJoined        store.Family = 97
+
+	// Backups.
+	FamilyRestored store.Family = 120
 )
 
 // kinds declares every kind of row. All code that treats families differently reads this
@@ -211,6 +214,9 @@ var kinds = [256]Kind{
 	FamilyWebhookListener: {"webhooks of the channel", "channel/user/webhook", reverseOf(FamilyWebhookChannel), withWebhook, leader, stays, plain, 2},
 	FamilyWebhookDelivery: {"webhook deliveries", "user/webhook/delivery",
 		from(FamilyNotification, FamilyChannelMessage), withWebhook, nobody, stays, plain, 2},
+
+	// When a backup was restored into a slot.
+	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, stays, plain, 3},
 
 	// Readers of the change feed.
 	FamilyChangePlace: {"places of readers of changes", "group/partition", source, never, nobody, stays, plain, 3},

@@ -100,6 +100,25 @@ func (s *Store) Concurrently(k store.Key, value []byte) {
 	s.apply(dot, map[store.Key]crdt.Row{k: crdt.Row{}.Put(dot, s.clock.Now(), value)})
 }
 
+// Restore writes rows of another store as a restore of a backup does: with their times, under new
+// dots. Of several births it takes the first.
+func (s *Store) Restore(rows ...store.Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, e := range rows {
+		if s.rows[e.Key].Exists() {
+			continue
+		}
+		dot := s.nextDot()
+		old, _ := e.Row.First()
+		row := crdt.Row{Births: []crdt.Birth{{Dot: dot, Time: old.Time, Value: old.Value}}}
+		for _, f := range e.Row.Fields {
+			row.Fields = append(row.Fields, crdt.Field{ID: f.ID, Birth: dot, Dot: dot, Time: f.Time, Value: f.Value})
+		}
+		s.apply(dot, map[store.Key]crdt.Row{e.Key: row})
+	}
+}
+
 // reading counts a read call and returns the error that Fail injects for it, if any. The
 // caller holds s.mu.
 func (s *Store) reading(keys ...store.Key) error {

@@ -1,0 +1,74 @@
+package fanout
+
+import (
+	"context"
+
+	"grapevine/crdt/hlc"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// The rows of a backup go through fan-out again, because some of their consequences may not have
+// been written when the backup was made. But they arrive in any order, long after the fact, and
+// must not add anything that the cluster did not show. schema.Restored tells them from new rows.
+
+// restoredAt returns when a backup was restored into a slot, 0 if never.
+func (d *derivation) restoredAt(slot store.Slot) (hlc.Timestamp, error) {
+	mark, err := d.get(schema.Restored(slot))
+	return mark.Time(), err
+}
+
+// redeliver adds a restored post to the homes of those who followed its author when it was made.
+// What later followers got of it is in the backup.
+func (d *derivation) redeliver(ctx context.Context, author, id string, made hlc.Timestamp) error {
+	return d.pages(schema.FamilyFollower, schema.User(author), func(page []store.Entry) error {
+		followers := schema.Others(page)
+		keys := make([]store.Key, len(followers))
+		for i, follower := range followers {
+			keys[i] = schema.Following(follower, author)
+		}
+		follows, err := d.rows.GetMany(d.reads, keys)
+		for i := 0; i < len(follows) && err == nil; i++ {
+			if follow, ok := follows[i].First(); ok && follow.Time < made {
+				err = d.add(ctx, present(schema.Home(followers[i], id), true))
+			}
+		}
+		return err
+	})
+}
+
+// restoredFollow returns the time of a follow that came from a backup, and 0 for any other. The
+// older posts that it brought to the follower's home are in the backup.
+func (d *derivation) restoredFollow(follower, author string) (hlc.Timestamp, error) {
+	restored, err := d.restoredAt(schema.User(author).Slot)
+	if err != nil || restored == 0 {
+		return 0, err
+	}
+	following, err := d.get(schema.Following(follower, author))
+	if follow, ok := following.First(); ok && follow.Time < restored {
+		return follow.Time, nil
+	}
+	return 0, err
+}
+
+// notifiedBefore reports whether a restored act had its notification, although the inbox lacks
+// the one that follows from the rows restored so far.
+func (d *derivation) notifiedBefore(user string, told schema.Told, at hlc.Timestamp) (bool, error) {
+	// Which of these two an act gets depends on a row that may be restored later.
+	if told.Kind == social.NotifyFriendRequest || told.Kind == social.NotifyFriendAccept {
+		for _, kind := range []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFriendAccept} {
+			there, err := d.get(schema.Notification(user, schema.Told{Kind: kind, Actor: told.Actor}.ID(user, at)))
+			if err != nil || there.Exists() {
+				return true, err
+			}
+		}
+	}
+	// It was trimmed if it is older than all of a full inbox.
+	oldest, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyNotification, user, "", false, 1))
+	if err != nil || len(oldest) == 0 || schema.Other(oldest[0].Key) < told.ID(user, at) {
+		return false, err
+	}
+	n, err := d.rows.Count(d.reads, schema.Of(schema.FamilyNotification, user, "", false, social.MaxNotifications))
+	return n == social.MaxNotifications, err
+}
