@@ -10,6 +10,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/services/fanout"
 	"grapevine/store/replica"
+	"grapevine/store/ring"
 )
 
 // Formats returns the format numbers of this build.
@@ -47,4 +48,17 @@ func (n *Node) mixed() func() bool {
 		}
 		return found
 	}
+}
+
+// upgrading reports whether a node of an earlier release is alive, or is down and may return
+// with its partitions.
+func (n *Node) upgrading() bool {
+	return slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool {
+		owners := n.store.Ring()
+		if !m.Outdated || m.Alive || owners == nil {
+			return m.Outdated
+		}
+		entry, listed := owners.View().Member(m.ID)
+		return listed && entry.State != ring.Gone
+	})
 }

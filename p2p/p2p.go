@@ -110,6 +110,8 @@ type Member struct {
 	// Earlier means that the node runs a build of the first release, which announces no
 	// name.
 	Earlier bool
+	// Outdated means that the node runs a build of any release before this one.
+	Outdated bool
 }
 
 // MaxName bounds the name of a node, in bytes.

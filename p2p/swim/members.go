@@ -165,7 +165,8 @@ func (s *Swim) learn(n *memberlist.Node) {
 		delete(s.names, old.Addrs.Gossip)
 		delete(s.remembered, old.Addrs.Gossip)
 	}
-	s.members[id] = &member{Member: p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: true, Edge: d.edge, Earlier: nameless(n.Meta, d)}, description: d, meta: string(n.Meta)}
+	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: true, Edge: d.edge, Earlier: nameless(n.Meta, d), Outdated: d.release < release}
+	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta)}
 	s.names[addrs.Gossip] = id
 	s.log.Info("member is alive", "peer", id, "addrs", addrs)
 	s.changed()

@@ -13,12 +13,14 @@ import (
 
 // The encoded description of a node: a version byte; its boot, 8 bytes; the p2p, gossip
 // and HTTP addresses and, from newer builds, the name that its operator gave it, each with
-// a length byte; for a node that keeps no data, the byte 1; and an Ed25519 signature, by the key that belongs to its id, over the
-// cluster's label, its id and all of this.
+// a length byte; a byte that is 1 for a node that keeps no data; from the third release on, a
+// byte with the number of its release; and an Ed25519 signature, by the key that belongs to
+// its id, over the cluster's label, its id and all of this.
 const (
 	metaVersion = 2
 	edgeNode    = 1
-	maxAddr     = 128 // three addresses, a name, edgeNode and the signature fit into memberlist's 512 bytes
+	release     = 3   // raise it with each release
+	maxAddr     = 128 // the longest description fits into memberlist's 512 bytes
 )
 
 var (
@@ -33,6 +35,8 @@ type description struct {
 	boot  uint64 // random number chosen when the process starts
 	name  string
 	edge  bool
+	// release is 0 for the first two releases, which do not announce it.
+	release uint8
 }
 
 func signMeta(key ed25519.PrivateKey, label string, self p2p.NodeID, d description) ([]byte, error) {
@@ -49,9 +53,11 @@ func signMeta(key ed25519.PrivateKey, label string, self p2p.NodeID, d descripti
 	}
 	meta = append(meta, byte(len(d.name)))
 	meta = append(meta, d.name...)
+	var role byte
 	if d.edge {
-		meta = append(meta, edgeNode)
+		role = edgeNode
 	}
+	meta = append(meta, role, d.release)
 	return append(meta, ed25519.Sign(key, signed(label, self, meta))...), nil
 }
 
@@ -94,6 +100,9 @@ func parseBody(b []byte) (d description, err error) {
 		}
 		b = b[1+int(b[0]):]
 		d.edge = len(b) > 0 && b[0] == edgeNode
+		if len(b) > 1 {
+			d.release = b[1]
+		}
 	}
 	return d, nil
 }

@@ -21,7 +21,7 @@ func TestADescriptionIsBelievedOnlyFromItsOwner(t *testing.T) {
 	t.Parallel()
 	key, self := identity(t)
 	otherKey, other := identity(t)
-	said := description{addrs, 7, "web-1", true}
+	said := description{addrs, 7, "web-1", true, release}
 	meta, err := signMeta(key, label, self, said)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestADescriptionIsBelievedOnlyFromItsOwner(t *testing.T) {
 func TestWhatALaterBuildAddsToADescriptionIsLetPass(t *testing.T) {
 	t.Parallel()
 	key, self := identity(t)
-	said := description{addrs, 7, "web-1", false}
+	said := description{addrs, 7, "web-1", false, release}
 	meta, err := signMeta(key, label, self, said)
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestTheLongestDescriptionFitsMemberlist(t *testing.T) {
 	key, self := identity(t)
 	long := strings.Repeat("x", maxAddr)
 	name := strings.Repeat("n", p2p.MaxName)
-	meta, err := signMeta(key, label, self, description{p2p.Addrs{P2P: long, Gossip: long, HTTP: long}, 1<<64 - 1, name, false})
+	meta, err := signMeta(key, label, self, description{p2p.Addrs{P2P: long, Gossip: long, HTTP: long}, 1<<64 - 1, name, false, release})
 	if err != nil || len(meta) > memberlist.MetaMaxSize {
 		t.Errorf("%d bytes, %v", len(meta), err)
 	}
@@ -88,18 +88,35 @@ func TestTheLongestDescriptionFitsMemberlist(t *testing.T) {
 func TestADescriptionWithoutAUsableNameIsTakenAllTheSame(t *testing.T) {
 	t.Parallel()
 	key, self := identity(t)
-	meta, err := signMeta(key, label, self, description{addrs, 7, "", false})
+	meta, err := signMeta(key, label, self, description{addrs, 7, "", false, release})
 	if err != nil {
 		t.Fatal(err)
 	}
-	released := meta[:len(meta)-ed25519.SignatureSize-1] // ends after the addresses
+	released := meta[:len(meta)-ed25519.SignatureSize-3] // ends after the addresses
 	for what, tail := range map[string]string{
 		"of a released build": "", "cut short": "\x05web", "of other characters": "\x03<b>", "longer than ours": "\x40" + strings.Repeat("n", 64),
 	} {
 		b := append(slices.Clone(released), tail...)
 		got, err := verifyMeta(append(b, ed25519.Sign(key, signed(label, self, b))...), label, self)
-		if want := (description{addrs, 7, "", false}); err != nil || got != want || nameless(append(b, make([]byte, ed25519.SignatureSize)...), got) != (tail == "") {
+		if want := (description{addrs: addrs, boot: 7}); err != nil || got != want || nameless(append(b, make([]byte, ed25519.SignatureSize)...), got) != (tail == "") {
 			t.Errorf("%s: got %+v, %v", what, got, err)
+		}
+	}
+}
+
+func TestAMemberThatAnnouncesNoReleaseIsOutdated(t *testing.T) {
+	t.Parallel()
+	s := start(t, nil)
+	for cut, outdated := range []bool{false, true, true} { // the second release ends after the name or the edge byte
+		key, id := identity(t)
+		meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", true, release})
+		if err != nil {
+			t.Fatal(err)
+		}
+		meta = meta[:len(meta)-ed25519.SignatureSize-cut]
+		s.learn(&memberlist.Node{Name: string(id), Meta: append(meta, ed25519.Sign(key, signed(s.label, id, meta))...)})
+		if m, known := s.Member(id); !known || m.Outdated != outdated || m.Earlier {
+			t.Errorf("without the last %d bytes: %+v", cut, m)
 		}
 	}
 }
@@ -108,7 +125,7 @@ func TestAMemberClaimedAtAnAddressItDidNotSignIsRefused(t *testing.T) {
 	t.Parallel()
 	s := start(t, nil)
 	key, id := identity(t)
-	meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", false})
+	meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", false, release})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +148,7 @@ func TestAMemberClaimedAtAnAddressItDidNotSignIsRefused(t *testing.T) {
 
 func FuzzVerifyMeta(f *testing.F) {
 	key, self := identityOf(f, [32]byte{1})
-	meta, _ := signMeta(key, label, self, description{addrs, 7, "web-1", false})
+	meta, _ := signMeta(key, label, self, description{addrs, 7, "web-1", false, release})
 	f.Add(meta)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if _, err := verifyMeta(data, label, self); err == nil && string(data) != string(meta) {
@@ -143,7 +160,7 @@ func FuzzVerifyMeta(f *testing.F) {
 // FuzzParseBody decodes arbitrary descriptions, as a malicious member could sign them.
 func FuzzParseBody(f *testing.F) {
 	key, self := identityOf(f, [32]byte{1})
-	meta, _ := signMeta(key, label, self, description{addrs, 7, "web-1", false})
+	meta, _ := signMeta(key, label, self, description{addrs, 7, "web-1", false, release})
 	f.Add(meta[1 : len(meta)-64])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		d, err := parseBody(data)
@@ -151,11 +168,8 @@ func FuzzParseBody(f *testing.F) {
 			return
 		}
 		again, err := signMeta(key, label, self, d)
-		if d.name == "" && err == nil { // no name was read, or none that can be used
-			again = slices.Delete(again, len(again)-65, len(again)-64)
-		}
-		if err != nil || !strings.HasPrefix(string(data), string(again[1:len(again)-64])) {
-			t.Errorf("%x read as %+v, %v", data, d, err)
+		if got, _ := verifyMeta(again, label, self); err != nil || got != d {
+			t.Errorf("%x read as %+v, and again as %+v, %v", data, d, got, err)
 		}
 	})
 }

@@ -130,7 +130,7 @@ func (s *Swim) create(ctx context.Context) error {
 	}
 	s.cfg.Addrs.Gossip = t.advertise.String()
 	s.remembered = rememberedSet(s.cfg.Remembered, s.cfg.Addrs)
-	if s.meta, err = signMeta(s.cfg.Key, s.label, s.cfg.Self, description{s.cfg.Addrs, s.boot, s.cfg.Name, s.cfg.Edge}); err != nil {
+	if s.meta, err = signMeta(s.cfg.Key, s.label, s.cfg.Self, description{s.cfg.Addrs, s.boot, s.cfg.Name, s.cfg.Edge, release}); err != nil {
 		return err
 	}
 	if s.list, err = memberlist.Create(s.memberlistConfig(t)); err != nil {

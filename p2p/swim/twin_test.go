@@ -149,7 +149,7 @@ func TestAnOldClaimDisplacesNobody(t *testing.T) {
 	addrs := victim.cfg.Addrs
 	addrs.Gossip = liar.GossipAddr()
 	var err error
-	if old.meta, err = signMeta(victim.cfg.Key, victim.label, victim.cfg.Self, description{addrs, old.boot, "", false}); err != nil {
+	if old.meta, err = signMeta(victim.cfg.Key, victim.label, victim.cfg.Self, description{addrs, old.boot, "", false, release}); err != nil {
 		t.Fatal(err)
 	}
 	question := append(append([]byte{kindWho}, make([]byte, challengeSize)...), old.meta...)
@@ -200,7 +200,7 @@ func FuzzVerifyAnswer(f *testing.F) {
 	key, self := identityOf(f, [32]byte{1})
 	s := &Swim{cfg: Config{Self: self, Key: key}, label: label}
 	var err error
-	if s.meta, err = signMeta(key, label, self, description{addrs, 7, "", false}); err != nil {
+	if s.meta, err = signMeta(key, label, self, description{addrs, 7, "", false, release}); err != nil {
 		f.Fatal(err)
 	}
 	challenge := make([]byte, challengeSize)
