@@ -58,7 +58,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 
 // startOwnJobs starts to do the jobs that the returned service and moderation take on.
 func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
-	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
+	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Upgrading: n.upgrading, Now: n.deps.Now}
 	n.parts.add("the cluster's own jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
 			social.PostsQueue: later.Publish, social.ExportsQueue: later.Export, social.ImportsQueue: later.Import, social.HeldQueue: moderators.Lapse,

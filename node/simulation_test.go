@@ -33,6 +33,8 @@ type simulation struct {
 	hooks *inboxOfHooks
 	mail  mailbox
 	depot func(node int) archive.Depot // of scheduled backups; nil for none
+	// outdated has the ids of the nodes that pass for an earlier release.
+	outdated sync.Map
 }
 
 type simulated struct {
@@ -43,6 +45,22 @@ type simulated struct {
 	blocks *blockstore.Memory
 	up     bool
 	ahead  atomic.Int64 // of its clock, in nanoseconds
+}
+
+// releases adds to the members of a simulation which of them are outdated.
+type releases struct {
+	members
+	outdated *sync.Map
+}
+
+type members = p2p.Members // the interface has a method of its own name
+
+func (r releases) Members() []p2p.Member {
+	all := r.members.Members()
+	for i, m := range all {
+		_, all[i].Outdated = r.outdated.Load(m.ID)
+	}
+	return all
 }
 
 func simulate(t *testing.T, n int, options simnet.Options, test func(*simulation)) {
@@ -76,7 +94,7 @@ func (s *simulation) start(i int) {
 	}
 	net := s.net.Join(n.id, p2p.Addrs{HTTP: string(n.id) + ":7400"})
 	deps := node.Deps{
-		Engine: n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
+		Engine: n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.outdated},
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
 		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: library{},

@@ -84,6 +84,7 @@ type NewPost struct {
 	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is covered until readers ask for it."`
 	Poll           *social.NewPoll `json:"poll,omitempty"`
 	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The id of a public post to show below this one."`
+	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The readers of a direct post, each an id or @name. It reaches them and nobody else, whomever its text mentions and whatever it replies to. Left out, a direct post is for those whom its text mentions, and the people of the direct post that it replies to."`
 }
 
 // PostPatch is the body of PATCH /v1/posts/{id}.

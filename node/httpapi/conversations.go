@@ -29,8 +29,8 @@ func (a *api) conversationRoutes() {
 	register(a, account, replies[client.ConversationPage](a, huma.Operation{
 		OperationID: "list-conversations", Method: http.MethodGet, Path: "/v1/conversations", Tags: tags,
 		Summary: "List your conversations, those with the newest posts first",
-		Description: "A conversation is all that the same people write to one another in direct posts. To write in one, answer its last post with a direct post: " +
-			"that reaches everyone in it, without naming them. They are found among your newest 10,000 direct posts.",
+		Description: "A conversation is all that the same people write to one another in direct posts. To write in one, reply to its last post with a direct post " +
+			"that names its people in `to`; without `to`, everyone whom the text mentions reads it too. Conversations are found among your newest 10,000 direct posts.",
 	}), func(ctx context.Context, in *Paging) (*rawReply, error) {
 		p, err := a.Conversations.List(ctx, viewer(ctx), in.cut())
 		if err != nil {

@@ -8,7 +8,41 @@ import (
 	"grapevine/services/social"
 )
 
-// readers returns whom a direct post is for: those whom its text names and, if it answers
+func validateTo(n social.NewPost) error {
+	switch {
+	case n.To == nil:
+		return nil
+	case n.Visibility != social.Direct:
+		return social.InvalidField("to", "is only for direct posts; set visibility to direct, or leave it out")
+	case len(n.To) == 0 || len(n.To) > social.MaxMentions:
+		return social.InvalidField("to", "must name 1 to %d accounts", social.MaxMentions)
+	}
+	return nil
+}
+
+// addressees returns the ids of the accounts that refs name, each once. The people of a direct
+// parent are accepted by id even if their account is gone, so that their conversation continues.
+func (s *Service) addressees(ctx context.Context, refs []string, parent social.Post) ([]string, error) {
+	var ids []string
+	for _, id := range refs {
+		if parent.Visibility != social.Direct || !slices.Contains(parent.Mentions, id) {
+			ref := id
+			var err error
+			if id, err = s.users.Resolve(ctx, ref); social.KindOf(err) == social.NotFound {
+				err = social.InvalidField("to", "there is no account %.40q; give an id, or a username with an @ before it", ref)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// readers returns whom a direct post without To is for: those whom its text names and, if it answers
 // a direct post, the people of that conversation, without those whom a block separates from
 // who. unknown are the names in the text that nobody has: if the post is for them alone, it
 // is refused. A post that names nobody is a note to oneself.

@@ -60,15 +60,20 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 }
 
 // Check returns the error with which Create would refuse a post at a time, as far as it is known now.
-func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) error {
-	if err := admit(who, &n); err != nil {
-		return err
+// It also returns the post to keep until then, whose To has ids: a name may pass to another account.
+func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
+	admitted := n
+	if err := admit(who, &admitted); err != nil {
+		return n, err
 	}
-	p, _, err := s.compose(ctx, who, n)
+	p, _, err := s.compose(ctx, who, admitted)
 	if err != nil {
-		return err
+		return n, err
 	}
-	return cmp.Or(validatePoll(n.Poll, at), s.vet(ctx, p, true))
+	if n.To != nil {
+		n.To = p.Mentions
+	}
+	return n, cmp.Or(validatePoll(n.Poll, at), s.vet(ctx, p, true))
 }
 
 // admit checks a new post of who, and fills in the defaults.
@@ -89,7 +94,7 @@ func validate(n social.NewPost) error {
 	default:
 		return social.InvalidField("visibility", "must be public, followers or direct")
 	}
-	if err := validateWarning(n.ContentWarning); err != nil {
+	if err := cmp.Or(validateTo(n), validateWarning(n.ContentWarning)); err != nil {
 		return err
 	}
 	if n.Text == "" && len(n.Media) > 0 {
@@ -141,18 +146,21 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n social.New
 		n.Quote = quoted.ID
 	}
 	found, users, err := s.named(ctx, n.Text)
-	if errors.Is(err, store.ErrUnavailable) && n.Visibility != social.Direct {
-		err = nil // names stay text; a direct post would reach nobody
+	if errors.Is(err, store.ErrUnavailable) && (n.Visibility != social.Direct || n.To != nil) {
+		err = nil // names stay text, unless they decide who reads the post
 	}
 	if err != nil {
 		return p, "", err
 	}
 	found = text.Leading(found, users)
 	readers := mentions(found)
-	if n.Visibility == social.Direct {
-		if readers, err = s.readers(ctx, who, to, readers, unknown(users)); err != nil {
-			return p, "", err
-		}
+	if n.To != nil {
+		readers, err = s.addressees(ctx, n.To, to)
+	} else if n.Visibility == social.Direct {
+		readers, err = s.readers(ctx, who, to, readers, unknown(users))
+	}
+	if err != nil {
+		return p, "", err
 	}
 	media, err := s.media(ctx, who, "", n.Media)
 	if err != nil {

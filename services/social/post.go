@@ -13,7 +13,7 @@ type Visibility string
 const (
 	Public    Visibility = "public"    // everybody
 	Followers Visibility = "followers" // the author and the author's followers
-	Direct    Visibility = "direct"    // the author and the users mentioned in it
+	Direct    Visibility = "direct"    // the author and the users in Post.Mentions
 )
 
 // Post is a text by a user, which may be empty if there are Media, or, when RepostOf is not empty, a repost. Counts, Viewer, Quoted and
@@ -26,7 +26,7 @@ type Post struct {
 	CreatedAt  time.Time  `json:"created_at"`
 	EditedAt   *time.Time `json:"edited_at,omitempty"`
 	ImportedAt *time.Time `json:"imported_at,omitempty" doc:"When the post was imported; created_at is then the time given in the archive."`
-	Mentions   []string   `json:"mentions,omitempty" doc:"The ids of the users mentioned with @name."`
+	Mentions   []string   `json:"mentions,omitempty" doc:"The ids of the users mentioned with @name. Of a direct post, the ids of its readers."`
 	Tags       []string   `json:"tags,omitempty" doc:"The hashtags in the text, without # and normalised for comparison."`
 	RepostOf   string     `json:"repost_of,omitempty" doc:"The id of the reposted post; text is empty then."`
 	Media      []Media    `json:"media,omitempty" nullable:"false" doc:"Pictures, or a video or a sound."`
@@ -61,6 +61,9 @@ type NewPost struct {
 	Sensitive      bool     `json:"sensitive,omitempty"`
 	Poll           *NewPoll `json:"poll,omitempty"`
 	Quote          string   `json:"quote,omitempty"`
+	// To names the readers of a direct post, by id or @name. If it is nil, they are those whom
+	// the text mentions, and the people of the direct post that it replies to.
+	To []string `json:"to,omitzero"`
 }
 
 // Texts returns all that the author has written in a post.

@@ -187,18 +187,19 @@ func newcomer(t *testing.T, s *stage) {
 }
 
 func audience(t *testing.T, s *stage) {
-	asks, knows := s.join(t, "asks"), s.join(t, "knows")
+	asks, knows, nosy := s.join(t, "asks"), s.join(t, "knows"), s.join(t, "nosy")
 	id := asks.post("What is the door code, @knows?", "visibility", "direct")
 	p := s.page(knows, "#/post/"+id)
 	p.click(".post .reply")
-	p.until(`document.querySelector('#reply-visibility').value === 'direct' && document.querySelector('#reply-text').value === '@asks '`)
-	p.run(`document.querySelector('#reply-text').value += 'it is 4711'`)
+	p.until(`document.querySelector('#reply-visibility').value === 'direct' && document.querySelector('dialog .composer').textContent.includes('Only for ASKS.')`)
+	p.run(`document.querySelector('#reply-text').value = 'it is 4711, do not tell @nosy'`)
 	p.click("dialog .main")
 	p.shows(".post .text", "4711")
 	mentions := asks.call("GET", "/v1/timelines/mentions", nil)["items"].([]any)
-	if made := mentions[0].(map[string]any); made["text"] != "@asks it is 4711" || made["visibility"] != "direct" {
+	if made := mentions[0].(map[string]any); made["text"] != "it is 4711, do not tell @nosy" || made["visibility"] != "direct" {
 		t.Errorf("the reply is %v", made)
 	}
+	nosy.getsNoMessage(t, asks)
 	public := asks.post("Who is there?")
 	p.goTo("#/post/" + public)
 	p.shows(".post.focus .text", "Who is there?")
@@ -370,7 +371,7 @@ func early(t *testing.T, s *stage) {
 }
 
 func messages(t *testing.T, s *stage) {
-	a, b := s.join(t, "writes"), s.join(t, "answers")
+	a, b, c := s.join(t, "writes"), s.join(t, "answers"), s.join(t, "suspect")
 	a.post("are you there, @answers?", "visibility", "direct")
 	p := s.page(b, "#/messages")
 	p.refreshed(`document.querySelector('li.unread')?.textContent.includes('are you there')`)
@@ -383,11 +384,21 @@ func messages(t *testing.T, s *stage) {
 	q := s.page(a, "#/messages")
 	q.click("li a.person")
 	q.shows(".said:not(.mine) .text", "I am")
-	p.fill("#message", "Still")
+	p.fill("#message", "Still, and I think @suspect did it")
 	p.click("[aria-label='Write a message'] .main")
 	q.refreshed(`document.querySelector('.messages').textContent.includes('Still')`)
+	c.getsNoMessage(t, a)
 	p.goTo("#/messages")
 	p.until(`document.querySelector('li.notice') && !document.querySelector('li.unread')`)
+}
+
+// getsNoMessage checks that the newest direct post of a reader mentions a, and is not for a.
+func (a *account) getsNoMessage(t *testing.T, reader *account) {
+	t.Helper()
+	last := reader.call("GET", "/v1/conversations", nil)["items"].([]any)[0].(map[string]any)["last_post"].(map[string]any)
+	if readers := last["mentions"].([]any); !strings.Contains(last["text"].(string), "@"+a.name) || len(readers) != 1 || readers[0] != reader.id {
+		t.Errorf("the message is %v, want it for %s alone", last, reader.id)
+	}
 }
 
 func devices(t *testing.T, s *stage) {

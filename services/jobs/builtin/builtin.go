@@ -36,7 +36,9 @@ type Service struct {
 	Files   *files.Service
 	// Hold keeps a post for the moderators.
 	Hold func(context.Context, social.Identity, social.NewPost) (social.Job, error)
-	Now  func() time.Time
+	// Upgrading reports whether a node of an earlier release may be the one to do a job.
+	Upgrading func() bool
+	Now       func() time.Time
 }
 
 func (s *Service) order(ctx context.Context, who social.Identity, job social.NewJob, payload any, files ...string) (_ social.Job, err error) {
@@ -54,8 +56,12 @@ func (s *Service) Schedule(ctx context.Context, who social.Identity, n social.Ne
 	if wait := at.Sub(s.Now()); wait < -lateness || wait > social.MaxJobDelay {
 		return social.Job{}, social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
 	}
-	if err := s.Posts.Check(ctx, who, n, at); err != nil && !errors.Is(err, social.ErrReview) {
+	n, err := s.Posts.Check(ctx, who, n, at)
+	if err != nil && !errors.Is(err, social.ErrReview) {
 		return social.Job{}, err
+	}
+	if n.To != nil && s.Upgrading() { // it would ignore To, and deliver to those whom the text mentions
+		return social.Job{}, social.ErrUpgrading
 	}
 	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, n, n.Media...)
 }

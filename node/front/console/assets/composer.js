@@ -2,7 +2,7 @@
 
 import { check, choice, el, field, form, input, say, takeOut } from './dom.js';
 import { call, get, meet, newKey, part, post, viewer, whoIs } from './api.js';
-import { audiences, nameOf } from './posts.js';
+import { audiences, nameOf, readersOf } from './posts.js';
 import { complete } from './complete.js';
 import { tray } from './media.js';
 
@@ -16,13 +16,6 @@ function draft(name) {
     get: () => JSON.parse(localStorage.getItem(key) ?? '{}'),
     set: (value) => (value?.text.trim() || value?.media.length ? localStorage.setItem(key, JSON.stringify(value)) : localStorage.removeItem(key)),
   };
-}
-
-// names returns the beginning of a reply to a direct post, which is seen by those it mentions.
-async function names(p) {
-  const others = [p.author, ...(p.mentions ?? [])].filter((id, i, all) => id !== viewer().id && all.indexOf(id) === i);
-  await meet(others);
-  return others.map((id) => `@${whoIs(id).username} `).join('');
 }
 
 // composer returns a form that publishes a post, or changes the post edit, and calls done with the
@@ -45,10 +38,16 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
     field('Answers, one a line', options), choice('Ends after', 'hours', { 1: 'an hour', 24: 'a day', 72: 'three days', 168: 'a week' }, '24'), check('Several may be chosen', { name: 'multiple' }));
   const note = el('small', { role: 'status' });
   let key = newKey(); // a post that is sent again, because no answer came, is the same post
+  // A direct reply to a direct post is for the same people, whomever its text mentions.
+  const to = () => (replyTo?.visibility === 'direct' && visibility.value === 'direct' ? readersOf(replyTo) : undefined);
+  const readers = () => {
+    if (to()) return `Only for ${to().map((user) => nameOf(whoIs(user))).join(', ')}.`;
+    return /@\w/.test(text.value) ? 'Everybody whom you mention will see it.' : 'Only you will see it: mention somebody.';
+  };
   const notice = () => {
     const left = maxText - text.value.length;
     note.textContent = left < 200 ? `${left} left`
-      : visibility.value === 'direct' && !/@\w/.test(text.value) ? 'Only you will see it: mention somebody.'
+      : visibility.value === 'direct' ? readers()
         : replyTo && width[visibility.value] > width[replyTo.visibility] ? 'More people will see this than the post that you answer.' : '';
   };
   const changed = () => {
@@ -69,7 +68,7 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
     const poll = question.open && lines.length ? { options: lines, multiple: multiple.checked, ends_at: new Date(Number(at || Date.now()) + hours.value * 36e5) } : undefined;
     const made = edit
       ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { text: text.value || undefined, media: ids, ...covering })
-      : await post('/v1/posts', { text: text.value, visibility: visibility.value, ...covering, poll, quote: quote?.id, ...(ids.length && { media: ids }), ...(replyTo && { reply_to: replyTo.id }), ...(at && { publish_at: at }) }, key);
+      : await post('/v1/posts', { text: text.value, visibility: visibility.value, to: to(), ...covering, poll, quote: quote?.id, ...(ids.length && { media: ids }), ...(replyTo && { reply_to: replyTo.id }), ...(at && { publish_at: at }) }, key);
     takeOut(text, sent, start);
     time.value = warned.value = options.value = '';
     covered.checked = false;
@@ -87,7 +86,7 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) f.requestSubmit();
   });
   complete(text);
-  if (replyTo?.visibility === 'direct') names(replyTo).then((who) => { text.value ||= who; notice(); });
+  if (replyTo?.visibility === 'direct') meet(readersOf(replyTo)).then(notice);
   if (replyTo?.visibility === 'followers') warn(replyTo, note);
   notice();
   return f;
@@ -97,5 +96,5 @@ export function composer({ id, done, replyTo, quote, edit, start = '', audience 
 async function warn(p, note) {
   if (p.author === viewer().id) return;
   const { followed_by: isFollower } = await get(`/v1/users/${part(viewer().id)}/relations/${part(p.author)}`);
-  if (!isFollower) note.textContent = `${nameOf(whoIs(p.author))} does not follow you, so will not see this. To reach them, choose “${audiences.direct}”.`;
+  if (!isFollower) note.textContent = `${nameOf(whoIs(p.author))} does not follow you, so will not see this. To reach them, choose “${audiences.direct}” and mention them.`;
 }

@@ -2,7 +2,7 @@
 
 import { again, ago, button, el, empty, form, icon, takeOut } from './dom.js';
 import { get, newKey, part, post, viewer, whoIs } from './api.js';
-import { face, gist, meetAuthors, nameOf, rich, write } from './posts.js';
+import { face, gist, meetAuthors, nameOf, readersOf, rich, write } from './posts.js';
 import { endless } from './feed.js';
 
 const path = (id) => `/v1/conversations/${part(id)}`;
@@ -65,7 +65,7 @@ export async function conversation(id) {
   const text = el('textarea', { id: 'message', name: 'text', dir: 'auto', rows: 1, required: true, maxlength: 5000, 'aria-label': 'Message', placeholder: 'Message', oninput: () => { key = newKey(); } });
   const say = form({ class: 'row say', 'aria-label': 'Write a message' }, async () => {
     const sent = text.value;
-    await post('/v1/posts', { text: sent, reply_to: newest.id, visibility: 'direct' }, key);
+    await post('/v1/posts', { text: sent, reply_to: newest.id, visibility: 'direct', to: readersOf(newest) }, key);
     takeOut(text, sent);
     await load();
   }, text, el('button', { type: 'submit', class: 'main' }, 'Send'));

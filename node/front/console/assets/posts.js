@@ -61,7 +61,14 @@ function word(w) {
   return /^https?:/i.test(w) ? link(w, w) : w;
 }
 
-export const audiences = { public: 'Everybody', followers: 'Followers', direct: 'Only those mentioned' };
+export const audiences = { public: 'Everybody', followers: 'Followers', direct: 'Direct message' };
+
+// readersOf returns the ids of those for whom a reply to a direct post is: its people except the
+// viewer, or the viewer alone if it is a note to oneself.
+export function readersOf(p) {
+  const others = [...new Set([p.author, ...(p.mentions ?? [])])].filter((id) => id !== viewer().id);
+  return others.length ? others : [viewer().id];
+}
 
 const isLong = (text) => text.length > 1000 || text.split('\n').length > 15;
 
