@@ -176,7 +176,7 @@ require (
 	github.com/DataDog/datadog-go/v5 v5.9.1 // indirect
 	github.com/Microsoft/go-winio v0.6.2 // indirect
 	github.com/RoaringBitmap/roaring/v2 v2.14.5 // the documents that were removed from a file of the search index
-	github.com/adhocore/gronx v1.20.4 // the times that cron expressions name
+	github.com/netresearch/go-cron v0.15.1 // the times that cron expressions name
 	github.com/andybalholm/brotli v1.2.3 // indirect
 	github.com/aws/aws-sdk-go-v2 v1.45.1 // indirect
 	github.com/aws/aws-sdk-go-v2/aws/protocol/eventstream v1.7.20 // indirect

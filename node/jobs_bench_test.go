@@ -3,55 +3,69 @@ package node_test
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"sync"
+	"slices"
 	"testing"
+	"time"
 
 	"grapevine/node/client"
 )
 
-// BenchmarkLeaseAmong measures how long a worker waits for a job, through HTTP, when few and when
-// many are in the queue. It should be about the same.
+// BenchmarkLeaseAmong measures how long a lease takes, through HTTP, on a node with 1,000 waiting
+// jobs and on one with 100,000. They take turns, and the ratio of their medians should be about 1.
 func BenchmarkLeaseAmong(b *testing.B) {
-	ready := machines(b, 1)
-	const clients = 64
-	web := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: clients}}
-	at := client.New("http://"+ready[0].HTTP, client.WithHTTPClient(web))
+	few, many := withJobs(b, 1000), withJobs(b, 100_000)
+	for _, most := range []int{1, 100} {
+		b.Run(fmt.Sprint("max=", most), func(b *testing.B) {
+			var short, long []time.Duration
+			for b.Loop() {
+				short, long = append(short, timeLease(b, few, most)), append(long, timeLease(b, many, most))
+			}
+			median := func(times []time.Duration) float64 {
+				slices.Sort(times)
+				return float64(times[len(times)/2].Microseconds())
+			}
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(median(short), "µs/1,000")
+			b.ReportMetric(median(long), "µs/100,000")
+			b.ReportMetric(median(long)/median(short), "ratio")
+		})
+	}
+}
+
+// withJobs returns the client of a new node, in whose queue q so many jobs wait.
+func withJobs(b *testing.B, waiting int) *client.Client {
+	at := client.New("http://" + machines(b, 1)[0].HTTP)
 	ada, err := at.SignUp(b.Context(), client.SignUp{Username: "ada", Password: "a long password"})
 	if err != nil {
 		b.Fatal(err)
 	}
-	as := func() *client.Client { return at.With(client.WithToken(ada.Session.Token)) }
-	for _, waiting := range []int{100, 100_000} {
-		b.Run(fmt.Sprint(waiting), func(b *testing.B) {
-			queue := fmt.Sprint("of-", waiting)
-			add := func(c *client.Client) {
-				if _, err := c.AddJob(b.Context(), queue, client.NewJob{Payload: json.RawMessage("1")}); err != nil {
-					b.Error(err)
-				}
-			}
-			var all sync.WaitGroup
-			for i := range clients {
-				all.Go(func() {
-					for c := as(); i < waiting; i += clients {
-						add(c)
-					}
-				})
-			}
-			all.Wait()
-			worker := as()
-			for b.Loop() {
-				leased, err := worker.LeaseJobs(b.Context(), queue, client.LeaseJobs{Wait: 10})
-				if err != nil || len(leased) != 1 {
-					b.Fatalf("leased %d jobs, %v", len(leased), err)
-				}
-				b.StopTimer()
-				if _, err := worker.CompleteJob(b.Context(), leased[0].ID, client.CompleteJob{Lease: leased[0].Lease}); err != nil {
-					b.Fatal(err)
-				}
-				add(worker)
-				b.StartTimer()
-			}
-		})
+	c := at.With(client.WithToken(ada.Session.Token))
+	for range waiting / client.MaxJobsAdded {
+		addJobs(b, c, client.MaxJobsAdded)
 	}
+	return c
+}
+
+func addJobs(b *testing.B, c *client.Client, n int) {
+	jobs := slices.Repeat([]client.NewJob{{Payload: json.RawMessage(`{"picture":7}`)}}, n)
+	if _, err := c.AddJobs(b.Context(), "q", client.NewJobs{Jobs: jobs}); err != nil {
+		b.Fatal(err)
+	}
+}
+
+// timeLease returns how long a lease takes. It then completes the jobs, and adds as many.
+func timeLease(b *testing.B, c *client.Client, most int) time.Duration {
+	began := time.Now()
+	leased, err := c.LeaseJobs(b.Context(), "q", client.LeaseJobs{Max: most, Wait: 10})
+	took := time.Since(began)
+	if err != nil || len(leased) == 0 {
+		b.Fatalf("leased %d jobs, %v", len(leased), err)
+	}
+	for _, j := range leased {
+		if _, err := c.CompleteJob(b.Context(), j.ID, client.CompleteJob{Lease: j.Lease}); err != nil {
+			b.Fatal(err)
+		}
+	}
+	addJobs(b, c, len(leased))
+	return took
 }

@@ -1,17 +1,22 @@
 package node_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"grapevine/p2p"
 	"grapevine/services/social"
 )
 
-// crew is workers of one queue, some at each node, and what they did.
-type crew struct {
+// workers are the workers of one queue, some at each node, and what they did.
+type workers struct {
 	*simulation
 	who  account
 	mu   sync.Mutex
@@ -20,7 +25,7 @@ type crew struct {
 }
 
 // ask sends a request of a worker to its node or, if that is down, to the next.
-func (c *crew) ask(i int, path string, body, out any) int {
+func (c *workers) ask(i int, path string, body, out any) int {
 	who := c.who // each has a session of its own
 	i %= len(c.nodes)
 	c.mu.Lock()
@@ -31,7 +36,7 @@ func (c *crew) ask(i int, path string, body, out any) int {
 	return c.do(i, &who, "POST", path, body, out)
 }
 
-func (c *crew) work(i int) {
+func (c *workers) work(i int) {
 	for idle := 0; idle < 10; idle++ {
 		var leased struct{ Items []social.LeasedJob }
 		c.ask(i, "/v1/queues/thumbnails/lease", map[string]int{"max": 2, "seconds": 5, "wait": 2}, &leased)
@@ -51,10 +56,10 @@ func TestJobsRunOnceAndAtLeastOnceWhicheverNodeDies(t *testing.T) {
 		t.Run(fmt.Sprint("a node dies: ", dies), func(t *testing.T) {
 			t.Parallel()
 			simulate(t, 3, lan, func(s *simulation) {
-				c := &crew{simulation: s, who: *s.signUp(0, "ada"), runs: map[string]int{}, down: -1}
-				var workers sync.WaitGroup
+				c := &workers{simulation: s, who: *s.signUp(0, "ada"), runs: map[string]int{}, down: -1}
+				var all sync.WaitGroup
 				for i := range 9 {
-					workers.Go(func() { c.work(i % 3) })
+					all.Go(func() { c.work(i % 3) })
 				}
 				var accepted []string
 				for n := range 300 {
@@ -77,7 +82,7 @@ func TestJobsRunOnceAndAtLeastOnceWhicheverNodeDies(t *testing.T) {
 						c.mu.Unlock()
 					}
 				}
-				workers.Wait()
+				all.Wait()
 				if len(accepted) < 250 {
 					t.Errorf("only %d jobs were accepted", len(accepted))
 				}
@@ -140,4 +145,86 @@ func (s *simulation) usesJobs(who *account, at int) {
 	}
 	delete(long, "seconds")
 	say("complete", long)
+}
+
+// addOnce adds a job through a node, with the name of its queue as Idempotency-Key, and returns its
+// id, or "" if the node cannot take it.
+func (s *simulation) addOnce(i int, who account, queue, job string) string {
+	r, w := httptest.NewRequest("POST", "/v1/queues/"+queue+"/jobs", strings.NewReader(job)), httptest.NewRecorder()
+	r.Header.Set("Authorization", "Bearer "+who.Session.Token)
+	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("Idempotency-Key", queue)
+	s.nodes[i].Handler().ServeHTTP(w, r)
+	var made social.Job
+	json.Unmarshal(w.Body.Bytes(), &made)
+	return made.ID
+}
+
+// A node that is cut off has taken requests that the client repeats at another. Whatever has
+// become of the jobs when it returns, its duplicates do not run.
+func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
+	t.Parallel()
+	simulate(t, 5, lan, func(s *simulation) {
+		ada, merged := s.signUp(0, "ada"), 0
+		for away := range s.nodes { // three of them own her queues
+			here := (away + 1) % len(s.nodes)
+			fates := []string{"waiting", "leased", "done", "deleted", "timed-leased", "timed-done", "late-done", "late-leased"}
+			queue := func(fate string) string { return fmt.Sprint(fate, away) }
+			lease := func(fate string) []social.LeasedJob {
+				var got struct{ Items []social.LeasedJob }
+				s.expect(http.StatusOK, here, ada, "POST", "/v1/queues/"+queue(fate)+"/lease", map[string]int{"max": 5, "seconds": 3600, "wait": 3}, &got)
+				return got.Items
+			}
+			var others []p2p.NodeID
+			for _, n := range slices.Delete(slices.Clone(s.nodes), away, away+1) {
+				others = append(others, n.id)
+			}
+			s.converge()
+			s.net.Partition([]p2p.NodeID{s.nodes[away].id}, others)
+			time.Sleep(5 * time.Second)
+			for _, fate := range fates {
+				job, twin := `{"payload":1}`, ""
+				if strings.HasPrefix(fate, "timed") { // both wait in the same place
+					job = fmt.Sprintf(`{"payload":1,"run_at":%q}`, time.Now().Add(time.Second).Format(time.RFC3339Nano))
+				}
+				if !strings.HasPrefix(fate, "late") {
+					twin = s.addOnce(away, *ada, queue(fate), job)
+					time.Sleep(10 * time.Millisecond)
+				}
+				id := s.addOnce(here, *ada, queue(fate), job)
+				switch {
+				case fate == "deleted":
+					s.expect(http.StatusNoContent, here, ada, "DELETE", "/v1/jobs/"+id, nil, nil)
+				case strings.HasSuffix(fate, "leased"):
+					lease(fate)
+				case strings.HasSuffix(fate, "done"):
+					s.expect(http.StatusOK, here, ada, "POST", "/v1/jobs/"+id+"/complete", map[string]string{"lease": lease(fate)[0].Lease}, nil)
+				}
+				if strings.HasPrefix(fate, "late") {
+					time.Sleep(10 * time.Millisecond)
+					twin = s.addOnce(away, *ada, queue(fate), job)
+				}
+				if twin == id {
+					merged++
+				} else if twin != "" {
+					t.Errorf("%s: the nodes made the jobs %s and %s", queue(fate), twin, id)
+				}
+			}
+			s.net.Heal()
+			s.converge()
+			time.Sleep(5 * time.Second)
+			var queues struct{ Items []social.Queue }
+			s.expect(http.StatusOK, here, ada, "GET", "/v1/queues", nil, &queues)
+			for _, fate := range fates {
+				want := map[string]int{"waiting": 1}[fate]
+				q := queues.Items[slices.IndexFunc(queues.Items, func(q social.Queue) bool { return q.Name == queue(fate) })]
+				if got := lease(fate); len(got) != want || q.Waiting != want {
+					t.Errorf("of %+v a worker got %d jobs, want %d", q, len(got), want)
+				}
+			}
+		}
+		if merged != 3*8 {
+			t.Errorf("%d requests were taken twice, want 8 by each owner", merged)
+		}
+	})
 }

@@ -10,13 +10,15 @@ import (
 	"grapevine/services/social"
 )
 
-// jobVerbs show and mend the queues of one account.
+// jobVerbs show and manage the queues of one account.
 type jobVerbs struct {
 	Queues queuesVerb    `cmd:"" default:"withargs" help:"List the queues of the account, with the number of their jobs."`
 	List   listJobsVerb  `cmd:"" help:"List the jobs of a queue."`
-	Show   showJobVerb   `cmd:"" help:"Show a job with its payload, its last error and its result."`
-	Retry  retryJobVerb  `cmd:"" help:"Have a job done again, or now."`
+	Show   showJobVerb   `cmd:"" help:"Show a job with its payload, its errors and its result."`
+	Retry  retryJobVerb  `cmd:"" help:"Have a job done again, or now; or all dead jobs of a queue."`
 	Delete deleteJobVerb `cmd:"" help:"Delete a job."`
+	Pause  pauseVerb     `cmd:"" help:"Keep workers from getting the jobs of a queue."`
+	Resume resumeVerb    `cmd:"" help:"Let workers get the jobs of a paused queue again."`
 }
 
 type queuesVerb struct {
@@ -42,9 +44,9 @@ func (v *queuesVerb) Run(c *console) error {
 	if err != nil {
 		return jobAsked(c, err)
 	}
-	t := head("queue", "waiting", "leased", "done", "dead", "oldest")
+	t := head("queue", "waiting", "leased", "done", "dead", "oldest", "paused")
 	for _, q := range page.Items {
-		t.add(q.Name, q.Waiting, q.Leased, q.Done, q.Dead, (time.Duration(q.Oldest) * time.Second).String())
+		t.add(q.Name, q.Waiting, q.Leased, q.Done, q.Dead, (time.Duration(q.Oldest) * time.Second).String(), yes(q.Paused))
 	}
 	return c.show(page.Items, t)
 }
@@ -83,13 +85,13 @@ func (v *listJobsVerb) Run(c *console) error {
 	}
 	t := head("id", "created", "attempts", "until", "error")
 	for _, j := range all {
-		t.add(j.ID, minute(j.CreatedAt), fmt.Sprintf("%d of %d", j.Attempts, j.MaxAttempts), minute(stands(j)), orDash(j.Error))
+		t.add(j.ID, minute(j.CreatedAt), fmt.Sprintf("%d of %d", j.Attempts, j.MaxAttempts), minute(relevantTime(j)), orDash(j.Error))
 	}
 	return c.show(all, t)
 }
 
-// stands returns until when a job waits or is leased, or when it ended.
-func stands(j social.Job) time.Time {
+// relevantTime returns until when a job waits or is leased, or when it ended.
+func relevantTime(j social.Job) time.Time {
 	for _, at := range []*time.Time{j.FinishedAt, j.LeasedUntil, j.RunAt} {
 		if at != nil {
 			return *at
@@ -123,21 +125,33 @@ func (v *showJobVerb) Run(c *console) error {
 }
 
 type retryJobVerb struct {
-	owner `embed:""`
-	ID    string `arg:"" help:"The id of the job, from grapevine jobs list."`
+	owner   `embed:""`
+	ID      string `arg:"" optional:"" help:"The id of the job, from grapevine jobs list."`
+	AllDead string `placeholder:"QUEUE" help:"Retry all dead jobs of this queue instead."`
 }
 
 // Help implements kong.HelpProvider.
 func (retryJobVerb) Help() string {
 	return `The job is due now, with as many attempts as a new one, whether it waits, is dead or is done.
 
-  grapevine jobs retry 01JCQ0M3E7ZK6V8B2N5Y4T9XWD`
+  grapevine jobs retry 01JCQ0M3E7ZK6V8B2N5Y4T9XWD
+  grapevine jobs retry --all-dead thumbnails`
 }
 
 func (v *retryJobVerb) Run(c *console) error {
+	if (v.ID == "") == (v.AllDead == "") {
+		return usage{errors.New("name either the id of a job, or a queue with --all-dead QUEUE")}
+	}
 	c, err := v.within(c)
 	if err != nil {
 		return err
+	}
+	if v.AllDead != "" {
+		n, err := c.client.RetryDeadJobs(c.ctx, v.AllDead)
+		if err != nil {
+			return askedOf(c, err)
+		}
+		return c.say(client.RetriedJobs{Retried: n}, fmt.Sprint("dead jobs that are due again: ", n))
 	}
 	j, err := c.client.RetryJob(c.ctx, v.ID)
 	if err != nil {
@@ -167,6 +181,56 @@ func (v *deleteJobVerb) Run(c *console) error {
 		return jobAsked(c, err)
 	}
 	return c.say(map[string]string{"deleted": v.ID}, "the job is gone")
+}
+
+// inQueue is the input of the verbs that concern one queue.
+type inQueue struct {
+	owner `embed:""`
+	Queue string `arg:"" help:"The queue, from grapevine jobs."`
+}
+
+type pauseVerb struct {
+	inQueue `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (pauseVerb) Help() string {
+	return `Workers can end the jobs that they have. Jobs can still be added, and schedules go on.
+
+  grapevine jobs pause thumbnails`
+}
+
+func (v *pauseVerb) Run(c *console) error {
+	c, err := v.within(c)
+	if err != nil {
+		return err
+	}
+	if err := c.client.PauseQueue(c.ctx, v.Queue); err != nil {
+		return askedOf(c, err)
+	}
+	return c.say(map[string]string{"paused": v.Queue}, "workers get no jobs until `grapevine jobs resume "+v.Queue+"`")
+}
+
+type resumeVerb struct {
+	inQueue `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (resumeVerb) Help() string {
+	return `Workers that wait get the jobs at once.
+
+  grapevine jobs resume thumbnails`
+}
+
+func (v *resumeVerb) Run(c *console) error {
+	c, err := v.within(c)
+	if err != nil {
+		return err
+	}
+	if err := c.client.ResumeQueue(c.ctx, v.Queue); err != nil {
+		return askedOf(c, err)
+	}
+	return c.say(map[string]string{"resumed": v.Queue}, "workers get jobs again")
 }
 
 // jobAsked adds advice to the error of a request about jobs.

@@ -19,6 +19,13 @@ type NewJob struct {
 	Once        string          `json:"-"`
 }
 
+// NewJobs is the body of POST /v1/queues/{queue}/batches. Once is sent as its Idempotency-Key;
+// that of each job is ignored.
+type NewJobs struct {
+	Jobs []NewJob `json:"jobs" minItems:"1" maxItems:"100" nullable:"false" doc:"Up to 100 jobs, in a body of at most 64 KiB."`
+	Once string   `json:"-"`
+}
+
 // LeaseJobs is the body of POST /v1/queues/{queue}/lease.
 type LeaseJobs struct {
 	Max     int `json:"max,omitempty" minimum:"1" maximum:"100" default:"1" doc:"The maximum number of jobs."`
@@ -37,6 +44,13 @@ type FailJob struct {
 	Lease   string `json:"lease" maxLength:"64"`
 	Error   string `json:"error,omitempty" doc:"What went wrong, for people. The first 1,000 bytes are kept."`
 	RetryIn *int   `json:"retry_in,omitempty" minimum:"0" maximum:"31622400" doc:"Seconds until it is due again; by default longer after each attempt."`
+	NoRetry bool   `json:"no_retry,omitempty" doc:"The job is dead at once, however many attempts it has left."`
+}
+
+// SnoozeJob is the body of POST /v1/jobs/{id}/snooze.
+type SnoozeJob struct {
+	Lease   string `json:"lease" maxLength:"64"`
+	Seconds int    `json:"seconds" minimum:"0" maximum:"31622400" doc:"Seconds until it is due again."`
 }
 
 // ExtendJob is the body of POST /v1/jobs/{id}/extend.
@@ -47,14 +61,22 @@ type ExtendJob struct {
 
 // NewSchedule is the body of PUT /v1/queues/{queue}/schedules/{name}.
 type NewSchedule struct {
-	Cron    string          `json:"cron" maxLength:"200" doc:"When: minute, hour, day of the month, month and day of the week, as in 30 6 * * MON, or a word such as @hourly. A sixth field in front is for seconds."`
-	Zone    string          `json:"zone,omitempty" maxLength:"64" default:"UTC" doc:"The time zone that is meant, such as Europe/Paris."`
+	Cron    string          `json:"cron" maxLength:"200" doc:"When: minute, hour, day of the month, month and day of the week, as in 30 6 * * MON, or a word such as @hourly or @midnight, or an interval such as @every 90m. Seconds may come before the five fields, and a year after them. Fields take lists, ranges (also FRI-MON), steps, names, ?, L, W and # as in Quartz, and H or ~ for a value that is chosen once for the schedule. Sunday is 0 or 7. If both days are given, either counts."`
+	Zone    string          `json:"zone,omitempty" maxLength:"64" default:"UTC" doc:"The time zone that is meant, such as Europe/Paris. CRON_TZ=Europe/Paris in front of cron says the same."`
 	Payload json.RawMessage `json:"payload" doc:"What the worker is to know: any JSON, up to 60,000 bytes."`
 }
 
 // AddJob puts a job into a queue of the client's account.
 func (c *Client) AddJob(ctx context.Context, queue string, in NewJob) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", queuePath(queue)+"/jobs", in, &out, HeaderIdempotency, in.Once)
+}
+
+// AddJobs puts up to MaxJobsAdded jobs into a queue of the client's account, all or none. It returns
+// them in the same order.
+func (c *Client) AddJobs(ctx context.Context, queue string, in NewJobs) ([]social.Job, error) {
+	var out social.Page[social.Job]
+	err := c.call(ctx, "POST", queuePath(queue)+"/batches", in, &out, HeaderIdempotency, in.Once)
+	return out.Items, err
 }
 
 // LeaseJobs gets jobs to do from a queue of the client's account, and waits for the first.
@@ -78,6 +100,11 @@ func (c *Client) FailJob(ctx context.Context, id string, in FailJob) (out social
 	return out, c.call(ctx, "POST", jobPath(id)+"/fail", in, &out)
 }
 
+// SnoozeJob returns a leased job to its queue for some time, without using an attempt.
+func (c *Client) SnoozeJob(ctx context.Context, id string, in SnoozeJob) (out social.Job, err error) {
+	return out, c.call(ctx, "POST", jobPath(id)+"/snooze", in, &out)
+}
+
 // ExtendJob keeps a leased job for longer.
 func (c *Client) ExtendJob(ctx context.Context, id string, in ExtendJob) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", jobPath(id)+"/extend", in, &out)
@@ -91,6 +118,18 @@ func (c *Client) GetJob(ctx context.Context, id string) (out social.Job, err err
 // RetryJob has a job of the client's account done again, or now.
 func (c *Client) RetryJob(ctx context.Context, id string) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", jobPath(id)+"/retry", nil, &out)
+}
+
+// RetryDeadJobs has all dead jobs of a queue done again, with as many requests as that takes. It
+// returns how many it has retried, also after an error.
+func (c *Client) RetryDeadJobs(ctx context.Context, queue string) (retried int, _ error) {
+	for cursor := ""; ; {
+		var out social.RetriedJobs
+		err := c.call(ctx, "POST", queuePath(queue)+"/retry?cursor="+url.QueryEscape(cursor), nil, &out)
+		if retried, cursor = retried+out.Retried, out.Next; err != nil || cursor == "" {
+			return retried, err
+		}
+	}
 }
 
 // DeleteJob deletes a job of the client's account.
@@ -108,6 +147,16 @@ func (c *Client) Jobs(ctx context.Context, queue string, state social.JobState, 
 // Queues lists the queues of the client's account.
 func (c *Client) Queues(ctx context.Context) (out social.Page[social.Queue], err error) {
 	return out, c.call(ctx, "GET", "/v1/queues", nil, &out)
+}
+
+// PauseQueue keeps workers from leasing the jobs of a queue of the client's account.
+func (c *Client) PauseQueue(ctx context.Context, queue string) error {
+	return c.call(ctx, "POST", queuePath(queue)+"/pause", nil, nil)
+}
+
+// ResumeQueue ends the pause of a queue.
+func (c *Client) ResumeQueue(ctx context.Context, queue string) error {
+	return c.call(ctx, "POST", queuePath(queue)+"/resume", nil, nil)
 }
 
 // DeleteQueue deletes a queue of the client's account, with its jobs and schedules.

@@ -19,8 +19,13 @@ func (c *Client) Export(ctx context.Context, ref string, w io.Writer) error {
 
 // StartExport has the client's own account exported in the background. When the job is done,
 // LoadExport gets the file.
-func (c *Client) StartExport(ctx context.Context, ref string) (out social.Job, err error) {
-	return out, c.call(ctx, http.MethodPost, userPath(ref)+"/exports", nil, &out)
+func (c *Client) StartExport(ctx context.Context, ref string) (social.Job, error) {
+	return c.StartExportOnce(ctx, ref, "")
+}
+
+// StartExportOnce is StartExport with an Idempotency-Key.
+func (c *Client) StartExportOnce(ctx context.Context, ref, key string) (out social.Job, err error) {
+	return out, c.call(ctx, http.MethodPost, userPath(ref)+"/exports", nil, &out, HeaderIdempotency, key)
 }
 
 // LoadExport writes the file that a job of StartExport has made to w.
@@ -56,12 +61,17 @@ func (c *Client) ImportAccounts(ctx context.Context, ref, kind string, r io.Read
 // StartImport is Import, or with a kind ImportAccounts, in the background. It returns when the
 // file is stored. The result of the job is an Imported.
 func (c *Client) StartImport(ctx context.Context, ref, kind string, r io.Reader) (social.Job, error) {
-	return upload[social.Job](ctx, c, http.MethodPost, userPath(ref)+"/imports?type="+url.QueryEscape(kind), r)
+	return c.StartImportOnce(ctx, ref, kind, "", r)
+}
+
+// StartImportOnce is StartImport with an Idempotency-Key.
+func (c *Client) StartImportOnce(ctx context.Context, ref, kind, key string, r io.Reader) (social.Job, error) {
+	return upload[social.Job](ctx, c, http.MethodPost, userPath(ref)+"/imports?type="+url.QueryEscape(kind), r, HeaderIdempotency, key)
 }
 
 // upload sends what r has, and decodes the JSON reply.
-func upload[T any](ctx context.Context, c *Client, method, path string, r io.Reader) (out T, err error) {
-	resp, err := c.stream(ctx, method, path, r)
+func upload[T any](ctx context.Context, c *Client, method, path string, r io.Reader, header ...string) (out T, err error) {
+	resp, err := c.stream(ctx, method, path, r, header...)
 	if err != nil {
 		return out, err
 	}
@@ -84,7 +94,9 @@ func (c *Client) stream(ctx context.Context, method, path string, body io.Reader
 		req.Header.Set("Content-Type", "application/octet-stream")
 	}
 	for i := 0; i+1 < len(header); i += 2 {
-		req.Header.Set(header[i], header[i+1])
+		if header[i+1] != "" {
+			req.Header.Set(header[i], header[i+1])
+		}
 	}
 	patient := *c.http
 	patient.Timeout = 0

@@ -68,7 +68,9 @@ type (
 	WebhookDelivery = social.WebhookDelivery
 
 	Job           = social.Job
+	JobError      = social.JobError
 	JobState      = social.JobState
+	RetriedJobs   = social.RetriedJobs
 	LeasedJob     = social.LeasedJob
 	Queue         = social.Queue
 	JobSchedule   = social.JobSchedule
@@ -162,6 +164,10 @@ const (
 	HeldQueue = social.HeldQueue
 	// MaxJobsLeased is how many jobs one request gets.
 	MaxJobsLeased = social.MaxJobsLeased
+	// MaxJobDelay is how far ahead a job can be due.
+	MaxJobDelay = social.MaxJobDelay
+	// MaxJobsAdded is how many jobs one request adds.
+	MaxJobsAdded = social.MaxJobsAdded
 
 	OpPut    = social.OpPut
 	OpDelete = social.OpDelete

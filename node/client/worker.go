@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"sync"
 	"time"
@@ -20,13 +21,34 @@ const (
 	lastRest  = 5 * time.Second
 )
 
+// NoRetry wraps an error with which a function of Work fails a job for good: the job is dead at
+// once, however many attempts it has left. NoRetry(nil) is nil.
+func NoRetry(err error) error {
+	if err == nil {
+		return nil
+	}
+	return noRetry{err}
+}
+
+type noRetry struct{ error }
+
+func (e noRetry) Unwrap() error { return e.error }
+
+// Snooze returns the error with which a function of Work puts a job off for some time, rounded up
+// to seconds. The attempt does not count.
+func Snooze(d time.Duration) error { return snooze{min(max(d, 0), social.MaxJobDelay)} }
+
+type snooze struct{ pause time.Duration }
+
+func (e snooze) Error() string { return "snoozed for " + e.pause.String() }
+
 // Work does the jobs of a queue of the client's account, up to atOnce at a time, until ctx ends.
 // Then it waits for those under way, whose contexts end too.
 //
 // What do returns besides a nil error is kept as the result of the job; it may be nil. After an
-// error the job is due again, later each time. A job may be done twice, so doing it again should
-// do no harm. While do runs, the job stays leased; if the node takes it back nevertheless, the
-// context of do ends.
+// error the job is due again, later each time, unless the error is of NoRetry or Snooze. A job may
+// be done twice, so doing it again should do no harm. While do runs, the job stays leased; if the
+// node takes it back nevertheless, the context of do ends.
 //
 // Work goes on when the node cannot be reached for a while. It returns an error if the node
 // refuses its requests for good, as for an invalid token.
@@ -115,12 +137,15 @@ func (c *Client) workOn(ctx context.Context, job social.LeasedJob, do func(conte
 	// The node is to know of it even if the worker is about to stop.
 	told, cancel := context.WithTimeout(context.WithoutCancel(ctx), workLease*time.Second)
 	defer cancel()
-	insist(told, func() error {
-		if err != nil {
-			_, failed := c.FailJob(told, job.ID, FailJob{Lease: job.Lease, Error: err.Error()})
-			return failed
+	insist(told, func() (failed error) {
+		if later, ok := errors.AsType[snooze](err); ok {
+			_, failed = c.SnoozeJob(told, job.ID, SnoozeJob{Lease: job.Lease, Seconds: int(math.Ceil(later.pause.Seconds()))})
+		} else if err != nil {
+			_, final := errors.AsType[noRetry](err)
+			_, failed = c.FailJob(told, job.ID, FailJob{Lease: job.Lease, Error: err.Error(), NoRetry: final})
+		} else {
+			_, failed = c.CompleteJob(told, job.ID, CompleteJob{Lease: job.Lease, Result: encoded})
 		}
-		_, failed := c.CompleteJob(told, job.ID, CompleteJob{Lease: job.Lease, Result: encoded})
 		return failed
 	})
 }

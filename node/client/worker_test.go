@@ -34,7 +34,8 @@ func TestAWorkerDoesWhatComesAndSaysHowItWent(t *testing.T) {
 		case 2:
 			var asked client.LeaseJobs
 			_ = json.Unmarshal(body, &asked)
-			fmt.Fprintf(w, `{"items":[{"id":"good","lease":"1.a","payload":%d},{"id":"bad","lease":"1.b","payload":0}]}`, asked.Max)
+			fmt.Fprintf(w, `{"items":[{"id":"good","lease":"1.a","payload":%d},{"id":"bad","lease":"1.b","payload":0},`+
+				`{"id":"hopeless","lease":"1.c","payload":0},{"id":"early","lease":"1.d","payload":0}]}`, asked.Max)
 		default:
 			<-r.Context().Done()
 		}
@@ -45,15 +46,25 @@ func TestAWorkerDoesWhatComesAndSaysHowItWent(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		ended <- client.New(server.URL).Work(ctx, "thumbnails", 8, func(_ context.Context, job client.LeasedJob) (any, error) {
-			if string(job.Payload) == "0" {
+			switch job.ID {
+			case "bad":
 				return nil, errors.New("no such picture")
+			case "hopeless":
+				return nil, fmt.Errorf("decode: %w", client.NoRetry(errors.New("not a picture")))
+			case "early":
+				return nil, client.Snooze(1500 * time.Millisecond)
 			}
 			return job.Payload, nil
 		})
 	}()
-	got := []string{<-said, <-said}
+	got := []string{<-said, <-said, <-said, <-said}
 	slices.Sort(got)
-	want := []string{`/v1/jobs/bad/fail {"lease":"1.b","error":"no such picture"}`, `/v1/jobs/good/complete {"lease":"1.a","result":8}`}
+	want := []string{
+		`/v1/jobs/bad/fail {"lease":"1.b","error":"no such picture"}`,
+		`/v1/jobs/early/snooze {"lease":"1.d","seconds":2}`,
+		`/v1/jobs/good/complete {"lease":"1.a","result":8}`,
+		`/v1/jobs/hopeless/fail {"lease":"1.c","error":"decode: not a picture","no_retry":true}`,
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("the worker said %q, want %q", got, want)
 	}

@@ -9,22 +9,23 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
 // Background takes on what the cluster does later, as jobs of the account.
 type Background interface {
 	Schedule(ctx context.Context, who social.Identity, in social.NewPost, at time.Time) (social.Job, error)
-	StartExport(ctx context.Context, who social.Identity, ref string) (social.Job, error)
+	StartExport(ctx context.Context, who social.Identity, ref, once string) (social.Job, error)
 	OpenExport(ctx context.Context, who social.Identity, ref, job string) (content io.ReadSeekCloser, file string, err error)
-	StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Job, error)
+	StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error)
 }
 
 // accepted describes the reply to a request that has become a job.
 func (a *api) accepted() map[string]*huma.Response {
 	job := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Job](), true, "")
 	return map[string]*huma.Response{"202": {
-		Description: "The job that does it. `Location` is its URL: GET says how it stands, and DELETE calls it off.",
+		Description: "The job that does it. `Location` is its URL: GET shows its state, and DELETE calls it off.",
 		Content:     map[string]*huma.MediaType{"application/json": {Schema: job}},
 	}}
 }
@@ -35,8 +36,11 @@ func (a *api) backgroundRoutes() {
 		OperationID: "start-export", Method: http.MethodPost, Path: "/v1/users/{user}/exports", Tags: tags,
 		Summary: "Have your account exported in the background", DefaultStatus: http.StatusAccepted, Responses: a.accepted(),
 		Description: "For large accounts. When the job is done, its file can be loaded for a day.",
-	}, func(ctx context.Context, in *UserInput) (*addJobReply, error) {
-		j, err := a.Background.StartExport(ctx, viewer(ctx), in.User)
+	}, func(ctx context.Context, in *struct {
+		UserInput
+		OnceInput
+	}) (*addJobReply, error) {
+		j, err := a.Background.StartExport(ctx, viewer(ctx), in.User, in.Once)
 		return &addJobReply{jobURL(j), j}, err
 	})
 	a.stream(account, a.loadExport, huma.Operation{
@@ -47,11 +51,16 @@ func (a *api) backgroundRoutes() {
 		Responses:   exportReplies(),
 		Errors:      []int{http.StatusForbidden, http.StatusConflict},
 	})
-	a.stream(account, a.startImport, takesImport(huma.Operation{
+	start := takesImport(huma.Operation{
 		OperationID: "start-import", Method: http.MethodPost, Path: "/v1/users/{user}/imports", Tags: tags,
 		Summary: "Have a file imported in the background", DefaultStatus: http.StatusAccepted, Responses: a.accepted(),
 		Description: "For large accounts: the reply comes as soon as the file is stored. The file, and the `result` of the job, are those of POST /v1/users/{user}/import.",
-	}))
+	})
+	start.Parameters = append(start.Parameters, &huma.Param{
+		Name: client.HeaderIdempotency, In: "header", Schema: &huma.Schema{Type: huma.TypeString},
+		Description: "Any string of up to 128 bytes. Repeating a request with the same key, on any node, returns the job that the first one made.",
+	})
+	a.stream(account, a.startImport, start)
 }
 
 func (a *api) loadExport(x *exchange) error {
@@ -66,7 +75,9 @@ func (a *api) loadExport(x *exchange) error {
 }
 
 func (a *api) startImport(x *exchange) error {
-	j, err := readImport(x, a.Background.StartImport)
+	j, err := readImport(x, func(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Job, error) {
+		return a.Background.StartImport(ctx, r, who, ref, kind, x.r.Header.Get(client.HeaderIdempotency))
+	})
 	if err != nil {
 		return err
 	}

@@ -95,6 +95,22 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			j, err := c.AddJob(ctx, "thumbnails", client.NewJob{Payload: json.RawMessage(`{"b":2}`), Key: "k", Once: "once"})
 			return got(err, string(j.Payload) == `{"b":2}` && j.MaxAttempts == 10 && j.Key == "konce" && w.refs[0] == "thumbnails")
 		},
+		"StartExportOnce": func() error { j, err := c.StartExportOnce(ctx, client.Me, "k"); return got(err, j.Key == "k") },
+		"StartImportOnce": func() error {
+			j, err := c.StartImportOnce(ctx, client.Me, "mutes", "k", strings.NewReader("@bob"))
+			return got(err, j.Key == "mutes@bobk")
+		},
+		"AddJobs": func() error {
+			jobs, err := c.AddJobs(ctx, "thumbnails", client.NewJobs{Jobs: []client.NewJob{{Payload: json.RawMessage("1")}, {Payload: json.RawMessage("2")}}, Once: "once"})
+			return got(err, string(jobs[0].Payload) == "2" && jobs[0].Key == "once")
+		},
+		"SnoozeJob": func() error {
+			j, err := c.SnoozeJob(ctx, postID, client.SnoozeJob{Lease: "1.x", Seconds: 60})
+			return got(err, j.RunAt.Equal(madeAt.Add(time.Minute)))
+		},
+		"PauseQueue":    func() error { return got(c.PauseQueue(ctx, "thumbnails"), w.refs[1] == "paused") },
+		"ResumeQueue":   func() error { return got(c.ResumeQueue(ctx, "thumbnails"), w.refs[1] == "resumed") },
+		"RetryDeadJobs": func() error { n, err := c.RetryDeadJobs(ctx, "thumbnails"); return got(err, n == 4) },
 		"LeaseJobs": func() error {
 			jobs, err := c.LeaseJobs(ctx, "thumbnails", client.LeaseJobs{Wait: 1})
 			return got(err, jobs[0].Lease == "1.x" && jobs[0].MaxAttempts == 1 && jobs[0].LeasedUntil.Equal(madeAt.Add(time.Minute)))

@@ -16,10 +16,13 @@ import (
 // Jobs keeps the queues of accounts.
 type Jobs interface {
 	Add(ctx context.Context, who social.Identity, in social.NewJob) (social.Job, error)
+	AddBatch(ctx context.Context, who social.Identity, queue, once string, jobs []social.NewJob) ([]social.Job, error)
 	Lease(ctx context.Context, who social.Identity, queue string, most int, lease, wait time.Duration) ([]social.LeasedJob, error)
 	Complete(ctx context.Context, who social.Identity, id, lease string, result json.RawMessage) (social.Job, error)
 	// Fail returns the job to its queue after a pause, by default a longer one each time.
 	Fail(ctx context.Context, who social.Identity, id, lease, why string, pause *time.Duration) (social.Job, error)
+	GiveUp(ctx context.Context, who social.Identity, id, lease, why string) (social.Job, error)
+	Snooze(ctx context.Context, who social.Identity, id, lease string, pause time.Duration) (social.Job, error)
 	Extend(ctx context.Context, who social.Identity, id, lease string, by time.Duration) (social.Job, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Retry(ctx context.Context, who social.Identity, id string) (social.Job, error)
@@ -27,6 +30,9 @@ type Jobs interface {
 	List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.Cut) (social.Page[social.Job], error)
 
 	Queues(ctx context.Context, who social.Identity) ([]social.Queue, error)
+	Pause(ctx context.Context, who social.Identity, queue string) error
+	Resume(ctx context.Context, who social.Identity, queue string) error
+	RetryDead(ctx context.Context, who social.Identity, queue, cursor string) (social.RetriedJobs, error)
 	DeleteQueue(ctx context.Context, who social.Identity, queue string) error
 	Schedules(ctx context.Context, who social.Identity, queue string) ([]social.JobSchedule, error)
 	SetSchedule(ctx context.Context, who social.Identity, in social.JobSchedule) (social.JobSchedule, error)
@@ -36,6 +42,11 @@ type Jobs interface {
 // QueueInput names a queue, in the path.
 type QueueInput struct {
 	Queue string `path:"queue" maxLength:"64" doc:"The name of one of your queues: 1 to 64 of a-z, A-Z, 0-9, point, - and _. The first job makes it. Names that begin with grapevine. are for what the cluster does itself."`
+}
+
+// OnceInput is the Idempotency-Key of a request that makes jobs.
+type OnceInput struct {
+	Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the job that the first one made, in whatever state it is. Keys are kept for at least two days."`
 }
 
 // JobInput names a job, in the path.
@@ -84,14 +95,26 @@ func (a *api) jobRoutes() {
 		Description: jobHelp + "An account has at most 100 queues (409), and a queue 1,000,000 waiting jobs (503).",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
-		Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the job that the first one made, in whatever state it is. Keys are kept for at least two days."`
+		OnceInput
 		Body client.NewJob
 	}) (*addJobReply, error) {
-		j, err := a.Jobs.Add(ctx, viewer(ctx), social.NewJob{
-			Queue: in.Queue, Payload: in.Body.Payload, RunAt: in.Body.RunAt, Priority: in.Body.Priority,
-			MaxAttempts: in.Body.MaxAttempts, Key: in.Body.Key, Once: in.Once,
-		})
+		j, err := a.Jobs.Add(ctx, viewer(ctx), newJob(in.Queue, in.Once, in.Body))
 		return &addJobReply{jobURL(j), j}, err
+	})
+	register(a, account, huma.Operation{
+		OperationID: "add-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}/batches", Tags: tags,
+		Summary: "Put a batch of jobs into a queue", DefaultStatus: http.StatusCreated,
+		Description: "All jobs are added, or none. `items` has a job for each, in the same order; those that share a `key` are the same job.",
+	}, func(ctx context.Context, in *struct {
+		QueueInput
+		OnceInput
+		Body client.NewJobs
+	}) (*pageReply[social.Job], error) {
+		jobs := make([]social.NewJob, len(in.Body.Jobs))
+		for i, j := range in.Body.Jobs {
+			jobs[i] = newJob(in.Queue, in.Once, j)
+		}
+		return whole(a.Jobs.AddBatch(ctx, viewer(ctx), in.Queue, in.Once, jobs))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "lease-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}" + leaseEnd, Tags: tags,
@@ -122,17 +145,35 @@ func (a *api) jobRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "fail-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/fail", Tags: tags,
 		Summary:     "Say that an attempt at a leased job failed",
-		Description: "The job is due again after a pause or, after its last attempt, dead. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
+		Description: "The job is due again after a pause or, after its last attempt or with `no_retry`, dead. Its `errors` keep what went wrong. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
 		Body client.FailJob
 	}) (*jobReply, error) {
+		if in.Body.NoRetry && in.Body.RetryIn != nil {
+			return nil, social.InvalidField("retry_in", "contradicts no_retry; send one of them")
+		}
+		if in.Body.NoRetry {
+			j, err := a.Jobs.GiveUp(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Error)
+			return &jobReply{j}, err
+		}
 		var pause *time.Duration
 		if in.Body.RetryIn != nil {
 			wait := lasting(*in.Body.RetryIn)
 			pause = &wait
 		}
 		j, err := a.Jobs.Fail(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Error, pause)
+		return &jobReply{j}, err
+	})
+	register(a, account, huma.Operation{
+		OperationID: "snooze-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/snooze", Tags: tags,
+		Summary:     "Put a leased job off, without using an attempt",
+		Description: "The job is due again after `seconds`. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
+	}, func(ctx context.Context, in *struct {
+		JobInput
+		Body client.SnoozeJob
+	}) (*jobReply, error) {
+		j, err := a.Jobs.Snooze(ctx, viewer(ctx), in.ID, in.Body.Lease, lasting(in.Body.Seconds))
 		return &jobReply{j}, err
 	})
 	register(a, account, huma.Operation{
@@ -164,6 +205,30 @@ func (a *api) queueRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.Queue], error) {
 		queues, err := a.Jobs.Queues(ctx, viewer(ctx))
 		return page(social.Page[social.Queue]{Items: queues}, err)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "pause-queue", Method: http.MethodPost, Path: queuesPath + "{queue}/pause", Tags: tags,
+		Summary: "Pause one of your queues", DefaultStatus: http.StatusNoContent,
+		Description: "Workers get no jobs until the queue is resumed, but can end those that they have. Jobs can still be added, and schedules go on. " +
+			"While the cluster has a node of an earlier release, the answer is 503.",
+	}, func(ctx context.Context, in *QueueInput) (*struct{}, error) {
+		return nil, a.Jobs.Pause(ctx, viewer(ctx), in.Queue)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "resume-queue", Method: http.MethodPost, Path: queuesPath + "{queue}/resume", Tags: tags,
+		Summary: "Resume a paused queue", DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, in *QueueInput) (*struct{}, error) {
+		return nil, a.Jobs.Resume(ctx, viewer(ctx), in.Queue)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "retry-dead-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}/retry", Tags: tags,
+		Summary:     "Have all dead jobs of a queue done again",
+		Description: "Each gets as many attempts as a new one. A request retries thousands; if more are left, the reply has `next`.",
+	}, func(ctx context.Context, in *struct {
+		QueueInput
+		Cursor string `query:"cursor" maxLength:"2048" doc:"The next value of the previous reply."`
+	}) (*bodyReply[social.RetriedJobs], error) {
+		return with(a.Jobs.RetryDead(ctx, viewer(ctx), in.Queue, in.Cursor))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-queue", Method: http.MethodDelete, Path: queuesPath + "{queue}", Tags: tags,
@@ -209,6 +274,7 @@ func (a *api) queueRoutes() {
 		OperationID: "set-schedule", Method: http.MethodPut, Path: queuesPath + "{queue}/schedules/{name}", Tags: tags,
 		Summary: "Put a job into a queue at certain times",
 		Description: "Makes the schedule, or replaces the one with this name. Each time makes one job. Times that were missed, since no node was there, are made up for by one job for all of them. " +
+			"A time that the zone skips comes after the gap (2:30 becomes 3:30), and one that it repeats counts once, unless the hour is `*`. After its last time a schedule is deleted. " +
 			"A queue has at most 100 schedules; 409 says that it has as many.",
 	}, func(ctx context.Context, in *struct {
 		ScheduleInput
@@ -227,6 +293,10 @@ func (a *api) queueRoutes() {
 }
 
 type scheduleReply struct{ Body social.JobSchedule }
+
+func newJob(queue, once string, in client.NewJob) social.NewJob {
+	return social.NewJob{Queue: queue, Payload: in.Payload, RunAt: in.RunAt, Priority: in.Priority, MaxAttempts: in.MaxAttempts, Key: in.Key, Once: once}
+}
 
 func jobURL(j social.Job) string { return "/v1/jobs/" + j.ID }
 

@@ -24,6 +24,40 @@ func (f fakeJobs) Add(ctx context.Context, who social.Identity, in social.NewJob
 	return j, f.named(in.Queue).write(ctx, who)
 }
 
+func (f fakeJobs) AddBatch(ctx context.Context, who social.Identity, queue, once string, jobs []social.NewJob) ([]social.Job, error) {
+	j := thumbnail
+	j.Payload, j.Key = jobs[len(jobs)-1].Payload, once
+	return []social.Job{j}, f.named(queue).write(ctx, who)
+}
+
+func (f fakeJobs) GiveUp(ctx context.Context, who social.Identity, id, lease, why string) (social.Job, error) {
+	j := thumbnail
+	j.State, j.Errors = social.JobDead, []social.JobError{{Attempt: 1, At: madeAt, Error: why}}
+	return j, f.named(id).write(ctx, who)
+}
+
+func (f fakeJobs) Snooze(ctx context.Context, who social.Identity, id, lease string, pause time.Duration) (social.Job, error) {
+	j, at := thumbnail, madeAt.Add(pause)
+	j.RunAt = &at
+	return j, f.named(id).write(ctx, who)
+}
+
+func (f fakeJobs) Pause(ctx context.Context, who social.Identity, queue string) error {
+	return f.named(queue, "paused").write(ctx, who)
+}
+
+func (f fakeJobs) Resume(ctx context.Context, who social.Identity, queue string) error {
+	return f.named(queue, "resumed").write(ctx, who)
+}
+
+func (f fakeJobs) RetryDead(ctx context.Context, who social.Identity, queue, cursor string) (social.RetriedJobs, error) {
+	done := social.RetriedJobs{Retried: 2}
+	if cursor == "" {
+		done.Next = "x/more"
+	}
+	return done, f.named(queue).write(ctx, who)
+}
+
 func (f fakeJobs) Lease(ctx context.Context, who social.Identity, queue string, most int, lease, _ time.Duration) ([]social.LeasedJob, error) {
 	j := leased
 	j.MaxAttempts, j.LeasedUntil = most, madeAt.Add(lease)
@@ -95,8 +129,10 @@ func (f fakeBackground) Schedule(ctx context.Context, who social.Identity, in so
 	return thumbnail, f.named(in.Text+in.Key+at.Format(time.DateOnly)).write(ctx, who)
 }
 
-func (f fakeBackground) StartExport(ctx context.Context, who social.Identity, ref string) (social.Job, error) {
-	return thumbnail, f.named(ref).write(ctx, who)
+func (f fakeBackground) StartExport(ctx context.Context, who social.Identity, ref, once string) (social.Job, error) {
+	j := thumbnail
+	j.Key = once
+	return j, f.named(ref).write(ctx, who)
 }
 
 func (f fakeBackground) OpenExport(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
@@ -107,9 +143,9 @@ func (f fakeBackground) OpenExport(ctx context.Context, who social.Identity, ref
 	}{strings.NewReader("{}\n"), io.NopCloser(nil)}, postID, err
 }
 
-func (f fakeBackground) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Job, error) {
+func (f fakeBackground) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error) {
 	file, _ := io.ReadAll(r)
 	j := thumbnail
-	j.Key = kind + string(file)
+	j.Key = kind + string(file) + once
 	return j, f.named(ref).write(ctx, who)
 }

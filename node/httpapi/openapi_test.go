@@ -154,6 +154,8 @@ var bodies = map[string]any{
 	"create-webhook":               client.NewWebhook{URL: "https://example.com/hook", Events: []string{"like"}},
 	"update-webhook":               social.WebhookPatch{},
 	"add-job":                      client.NewJob{Payload: json.RawMessage(`{"a":1}`)},
+	"add-jobs":                     client.NewJobs{Jobs: []client.NewJob{{Payload: json.RawMessage("1")}}},
+	"snooze-job":                   client.SnoozeJob{Lease: "1.x", Seconds: 5},
 	"lease-jobs":                   client.LeaseJobs{Max: 2},
 	"complete-job":                 client.CompleteJob{Lease: "1.x"},
 	"fail-job":                     client.FailJob{Lease: "1.x", Error: "no"},

@@ -48,23 +48,24 @@ type Broker struct {
 	cfg     BrokerConfig
 	moves   moves
 	metrics *metrics
-	work    sync.WaitGroup // returns and sweeps under way, which Run waits for
-	nudged  chan struct{}  // there is something for the loop to do
+	work    sync.WaitGroup // tasks and sweeps under way, which Run waits for
+	wakeups chan struct{}  // there is something for the loop to do
 	log     *logtail.Reader
 	swept   time.Time
 
-	mu       sync.Mutex
-	followed uint64                   // the last change that was taken up
-	parts    map[store.Partition]bool // those that are led here
-	queues   map[store.Key]*queue     // those with jobs or workers, by the keys of their rows
-	awaited  map[*queue]bool          // with workers that wait; true if rows are to be read
-	inFlight map[store.Key]bool       // places whose job is being leased; true if they are to be read again afterwards
-	doubts   []store.Key              // rows to be read again
-	leases   agenda                   // the places of leased jobs
-	plans    agenda                   // the schedules
-	doors    agenda                   // queues of which it is to be seen whether they are still there
-	rosters  map[string]*roster       // of the cluster's own queues, by name
-	errands  int                      // rows of agendas that are being seen to
+	mu         sync.Mutex
+	followed   uint64                   // the last change that was processed
+	parts      map[store.Partition]bool // those that are led here
+	queues     map[store.Key]*queue     // those that are paused or have jobs or workers, by the keys of their rows
+	awaited    map[*queue]bool          // with workers that wait; true if rows are to be read
+	inFlight   map[store.Key]bool       // places whose job is being leased; true if they are to be read again afterwards
+	recheck    []store.Key              // rows to be read again
+	leases     timers                   // the places of leased jobs
+	schedules  timers                   // by their next time
+	unverified timers                   // queues that have jobs, but may have been deleted
+	duplicates timers                   // jobs that were added twice
+	own        map[string]*ownQueues    // the cluster's own queues, by name
+	tasks      int                      // rows of timers that are being handled
 }
 
 // NewBroker returns a Broker, which does nothing before Run.
@@ -76,15 +77,15 @@ func NewBroker(cfg BrokerConfig) *Broker {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	b := &Broker{
-		cfg: cfg, moves: moves{cfg.Rows}, nudged: make(chan struct{}, 1), swept: cfg.Now(),
+		cfg: cfg, moves: moves{cfg.Rows}, wakeups: make(chan struct{}, 1), swept: cfg.Now(),
 		parts: map[store.Partition]bool{}, queues: map[store.Key]*queue{}, awaited: map[*queue]bool{}, inFlight: map[store.Key]bool{},
-		leases: newAgenda(), plans: newAgenda(), doors: newAgenda(), rosters: map[string]*roster{},
+		leases: newTimers(), schedules: newTimers(), unverified: newTimers(), duplicates: newTimers(), own: map[string]*ownQueues{},
 	}
 	b.metrics = newMetrics(cfg.Metrics, b)
 	b.log = logtail.New(logtail.Config{
 		Log: cfg.Log, Consumer: consumer, Name: "the job server", Logger: cfg.Logger,
-		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule},
-		Chunk:    readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.nudged,
+		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule, schema.FamilyQueue},
+		Chunk:    readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.wakeups,
 	})
 	return b
 }
@@ -92,12 +93,12 @@ func NewBroker(cfg BrokerConfig) *Broker {
 // Run gives jobs until ctx ends.
 func (b *Broker) Run(ctx context.Context) {
 	defer b.work.Wait()
-	defer b.retire()
+	defer b.dropAll()
 	b.log.Run(ctx)
 }
 
-// retire makes the workers that wait turn to another node.
-func (b *Broker) retire() {
+// dropAll makes the workers that wait turn to another node.
+func (b *Broker) dropAll() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for p := range b.parts {
@@ -105,10 +106,10 @@ func (b *Broker) retire() {
 	}
 }
 
-// nudge wakes the loop.
-func (b *Broker) nudge() {
+// wakeLoop has the loop call due.
+func (b *Broker) wakeLoop() {
 	select {
-	case b.nudged <- struct{}{}:
+	case b.wakeups <- struct{}{}:
 	default:
 	}
 }
@@ -124,21 +125,21 @@ func (b *Broker) queue(user, name string) *queue {
 	return q
 }
 
-// changed follows each change of a queue. It forgets one without jobs and workers. The caller
-// holds b.mu.
+// changed follows each change of a queue. It forgets one that is idle. The caller holds b.mu.
 func (b *Broker) changed(q *queue) {
 	if isOwn(q.name) {
-		b.roster(q.name).note(q, b.cfg.Now())
+		b.ownQueues(q.name).note(q, b.cfg.Now())
 	}
 	k := schema.Queue(q.user, q.name)
-	if len(q.levels) == 0 && len(q.workers) == 0 && q.leased == 0 && b.queues[k] == q {
+	if len(q.levels) == 0 && len(q.workers) == 0 && q.leased == 0 && !q.paused && b.queues[k] == q {
 		delete(b.queues, k)
 		delete(b.awaited, q)
 	}
 }
 
-// follow takes up the changes of places and schedules.
+// follow processes the changes of queues, places and schedules.
 func (b *Broker) follow(ctx context.Context, changes []store.Change) error {
+	b.findDuplicates(ctx, changes)
 	var rows []store.Key
 	b.mu.Lock()
 	for _, c := range changes {
@@ -147,7 +148,7 @@ func (b *Broker) follow(ctx context.Context, changes []store.Change) error {
 		}
 		for _, k := range c.Keys {
 			_, _, p, ok := schema.SplitPlace(k)
-			if k.Family == schema.FamilySchedule || ok && (p.State == social.JobWaiting || p.State == social.JobLeased) {
+			if k.Family == schema.FamilySchedule || k.Family == schema.FamilyQueue || ok && (p.State == social.JobWaiting || p.State == social.JobLeased) {
 				rows = append(rows, k)
 			}
 		}
@@ -156,7 +157,7 @@ func (b *Broker) follow(ctx context.Context, changes []store.Change) error {
 	return b.refresh(ctx, rows)
 }
 
-// refresh brings the queues in line with rows of places and schedules.
+// refresh brings the queues in line with rows of queues, places and schedules.
 func (b *Broker) refresh(ctx context.Context, keys []store.Key) error {
 	if len(keys) == 0 {
 		return nil
@@ -182,19 +183,25 @@ func (b *Broker) refresh(ctx context.Context, keys []store.Key) error {
 	return nil
 }
 
-// note enters the row of a place into its queue, which it returns, or that of a schedule. The
+// note updates the index with a row, and returns the queue that it has changed, if any. The
 // caller holds b.mu.
 func (b *Broker) note(e store.Entry) *queue {
-	if e.Key.Family == schema.FamilySchedule {
+	switch e.Key.Family {
+	case schema.FamilySchedule:
 		b.noteSchedule(e)
 		return nil
+	case schema.FamilyQueue:
+		user, name, _ := schema.Split(e.Key)
+		q := b.queue(user, name)
+		q.paused = schema.IsSet(e.Row, schema.FieldPaused)
+		return q
 	}
 	user, name, p, ok := schema.SplitPlace(e.Key)
 	if !ok {
 		return nil
 	}
 	if k := schema.Queue(user, name); b.queues[k] == nil && e.Row.Exists() {
-		b.doors.set(k, b.cfg.Now().Add(settling))
+		b.unverified.set(k, b.cfg.Now().Add(orphanWait))
 	}
 	q := b.queue(user, name)
 	switch _, taken := b.inFlight[e.Key]; {
@@ -222,19 +229,19 @@ func (b *Broker) note(e store.Entry) *queue {
 
 func (b *Broker) noteSchedule(e store.Entry) {
 	if !e.Row.Exists() {
-		b.plans.remove(e.Key)
+		b.schedules.remove(e.Key)
 		return
 	}
 	s, after, err := schema.DecodeSchedule(e.Key, e.Row)
 	if err == nil {
-		after, err = nextTime(s.Cron, s.Zone, after)
+		after, err = nextTime(schema.Account(e.Key), s, after)
 	}
 	if err != nil {
-		b.plans.remove(e.Key)
+		b.schedules.remove(e.Key)
 		b.cfg.Logger.Warn("a schedule makes no more jobs", "key", e.Key, "err", err)
 		return
 	}
-	b.plans.set(e.Key, after)
+	b.schedules.set(e.Key, after)
 }
 
 // due does what is due: it reads rows that are needed, wakes workers for delayed jobs, takes back
@@ -242,13 +249,13 @@ func (b *Broker) noteSchedule(e store.Entry) {
 // due.
 func (b *Broker) due(ctx context.Context) time.Duration {
 	b.mu.Lock()
-	doubts := b.doubts
-	b.doubts = nil
+	recheck := b.recheck
+	b.recheck = nil
 	b.mu.Unlock()
-	err := errors.Join(b.refresh(ctx, doubts), b.readOn(ctx))
+	err := errors.Join(b.refresh(ctx, recheck), b.refill(ctx))
 	if err != nil {
 		b.cfg.Logger.Debug("places of jobs are read later", "err", err)
-		b.doubt(doubts...)
+		b.recheckLater(recheck...)
 		return logtail.Beat
 	}
 	now := b.cfg.Now()
@@ -267,18 +274,22 @@ func (b *Broker) due(ctx context.Context) time.Duration {
 			delete(b.awaited, q)
 		}
 	}
-	return min(wait, b.startDue(ctx, &b.leases, now, b.takeBack), b.startDue(ctx, &b.plans, now, b.plan), b.startDue(ctx, &b.doors, now, b.seeTo))
+	return min(wait,
+		b.startDue(ctx, &b.leases, now, b.expire),
+		b.startDue(ctx, &b.schedules, now, b.runSchedule),
+		b.startDue(ctx, &b.unverified, now, b.removeOrphans),
+		b.startDue(ctx, &b.duplicates, now, b.merge))
 }
 
-// doubt has rows read again. It does not wake the loop.
-func (b *Broker) doubt(rows ...store.Key) {
+// recheckLater has rows read again. It does not wake the loop.
+func (b *Broker) recheckLater(rows ...store.Key) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.doubts = append(b.doubts, rows...)
+	b.recheck = append(b.recheck, rows...)
 }
 
-// readOn reads the next jobs of the queues that have few in memory.
-func (b *Broker) readOn(ctx context.Context) error {
+// refill reads the next jobs of the queues that have few in memory.
+func (b *Broker) refill(ctx context.Context) error {
 	type gap struct {
 		q        *queue
 		l        *level
@@ -287,10 +298,10 @@ func (b *Broker) readOn(ctx context.Context) error {
 	}
 	var gaps []gap
 	b.mu.Lock()
-	for q, lacks := range b.awaited {
-		if lacks {
+	for q, low := range b.awaited {
+		if low {
 			b.awaited[q] = false
-			for _, l := range q.lacking() {
+			for _, l := range q.low() {
 				gaps = append(gaps, gap{q, l, l.priority, l.last.Text()})
 			}
 		}

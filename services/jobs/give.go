@@ -32,7 +32,7 @@ func (b *Broker) Answer(ctx context.Context, request []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %w", errMalformed, err)
 	}
 	who := social.Identity{User: r.User}
-	if checkQueue(who, r.Queue) != nil || checkSeconds(r.For) != nil || r.Max < 1 || r.Max > social.MaxJobsLeased || r.Wait < 0 || r.Wait > slice {
+	if checkQueue(who, r.Queue) != nil || checkSeconds(r.For) != nil || r.Max < 1 || r.Max > social.MaxJobsLeased || r.Wait < 0 || r.Wait > maxPoll {
 		return nil, errMalformed
 	}
 	reply, err := b.lease(ctx, r)
@@ -74,7 +74,7 @@ func (b *Broker) lease(ctx context.Context, r leaseRequest) (leaseReply, error) 
 	}
 }
 
-// take takes due jobs from their queue. If there are none, it enlists the worker: arrived is
+// take takes due jobs from their queue. If there are none, it adds the worker to those that wait: arrived is
 // closed when it should look again, and reading says that rows or changes are being read to see
 // whether there are jobs. Both results are nil if this node does not lead the queue.
 func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan struct{}, reading bool) {
@@ -88,9 +88,9 @@ func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan str
 	for _, k := range placesOf(r, taken) {
 		b.inFlight[k] = false
 	}
-	if len(q.lacking()) > 0 {
+	if len(q.low()) > 0 {
 		b.awaited[q] = true
-		b.nudge()
+		b.wakeLoop()
 	}
 	if len(taken) > 0 {
 		b.changed(q)
@@ -101,12 +101,12 @@ func (b *Broker) take(r leaseRequest) (taken []schema.JobPlace, arrived chan str
 	arrived = make(chan struct{})
 	q.workers, q.asked = append(q.workers, arrived), q.asked || reading
 	if b.awaited[q] = b.awaited[q] || unread; reading || len(q.levels) > 0 {
-		b.nudge() // the loop may have to wake it for a delayed job
+		b.wakeLoop() // the loop may have to wake it for a delayed job
 	}
 	return nil, arrived, reading
 }
 
-// leave strikes a worker off the list. If it was woken for a job, another gets that.
+// leave removes a worker from those that wait. If it was woken for a job, another gets that.
 func (b *Broker) leave(r leaseRequest, worker chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -124,9 +124,9 @@ func (b *Broker) leave(r leaseRequest, worker chan struct{}) {
 // are no longer there.
 func (b *Broker) give(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (given leaseReply, _ error) {
 	keys := placesOf(r, taken)
-	defer func() { b.land(keys, len(given.Jobs) == len(keys)) }()
+	defer func() { b.release(keys, len(given.Jobs) == len(keys)) }()
 	for {
-		reply, w, err := b.draw(ctx, r, taken)
+		reply, w, err := b.prepare(ctx, r, taken)
 		if err == nil && len(reply.Jobs) == 0 {
 			return reply, nil
 		}
@@ -148,15 +148,15 @@ func (b *Broker) give(ctx context.Context, r leaseRequest, taken []schema.JobPla
 	}
 }
 
-// land ends the flight of places. Unless all their jobs were given, they are read again, and
-// return to their queue if they are still there.
-func (b *Broker) land(places []store.Key, given bool) {
+// release ends an attempt to lease the jobs in some places. Unless all were leased, the places
+// are read again, and return to their queue if they are still there.
+func (b *Broker) release(places []store.Key, given bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, k := range places {
 		if b.inFlight[k] || !given {
-			b.doubts = append(b.doubts, k)
-			b.nudge()
+			b.recheck = append(b.recheck, k)
+			b.wakeLoop()
 		}
 		delete(b.inFlight, k)
 	}
@@ -170,44 +170,26 @@ func placesOf(r leaseRequest, taken []schema.JobPlace) []store.Key {
 	return keys
 }
 
-// draw reads jobs, and returns them with the write that leases them: as many as fit into a
-// reply.
-func (b *Broker) draw(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (reply leaseReply, w store.Write, err error) {
-	keys := make([]store.Key, len(taken))
-	for i, p := range taken {
-		keys[i] = schema.Job(r.User, p.Job)
+// prepare returns jobs with the write that leases them: as many as fit into a reply.
+func (b *Broker) prepare(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (reply leaseReply, w store.Write, err error) {
+	jobs, err := b.read(ctx, r, taken)
+	if err == nil {
+		err = b.mergeAll(ctx, r.User, jobs) // if that removes a place, the write fails and is prepared again
 	}
-	rows, err := b.cfg.Rows.GetMany(ctx, keys)
 	if err != nil {
 		return reply, w, err
 	}
 	until := dueAt(b.cfg.Now().Add(r.For), time.Time{})
 	w.Serial = true
 	size := 0
-	for i, p := range taken {
-		if !rows[i].Exists() {
-			if err := b.moves.drop(ctx, r.User, r.Queue, p); err != nil {
-				return reply, w, err
-			}
-			continue
-		}
-		j, err := schema.DecodeJob(p.Job, rows[i])
-		if err != nil {
-			return reply, w, err
-		}
-		if j.Place() != p { // after a network split, a job may stand in two places
-			if err := b.moves.drop(ctx, r.User, r.Queue, p); err != nil {
-				return reply, w, err
-			}
-			continue
-		}
+	for _, j := range jobs {
 		if size += len(j.Payload); size > maxReply && len(reply.Jobs) > 0 {
 			break
 		}
 		lease := strconv.Itoa(j.Attempts+1) + leaseMark + rand.Text()[:leaseText]
-		place := schema.JobPlace{State: social.JobLeased, Job: p.Job, Lease: lease}
+		place := schema.JobPlace{State: social.JobLeased, Job: j.ID, Lease: lease}
 		w.Mutations = append(w.Mutations,
-			store.Mutation{Key: p.Key(r.User, r.Queue), Op: store.Remove, If: store.IfExists},
+			store.Mutation{Key: j.Place().Key(r.User, r.Queue), Op: store.Remove, If: store.IfExists},
 			store.Mutation{Key: place.Key(r.User, r.Queue), Op: store.Put, Fields: []store.FieldValue{schema.LeaseUntil(until)}})
 		if j.Keyed {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: schema.JobKey(r.User, r.Queue, j.Key), Op: store.Remove})
@@ -217,7 +199,44 @@ func (b *Broker) draw(ctx context.Context, r leaseRequest, taken []schema.JobPla
 	return reply, w, nil
 }
 
-// present returns those of the jobs that still stand in their places.
+// read returns the jobs that wait in some places, and removes the places of others. It returns
+// none if the queue is paused, of which the change log may not have told yet.
+func (b *Broker) read(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (jobs []schema.JobRecord, _ error) {
+	keys := make([]store.Key, len(taken), len(taken)+1)
+	for i, p := range taken {
+		keys[i] = schema.Job(r.User, p.Job)
+	}
+	queue := schema.Queue(r.User, r.Queue)
+	rows, err := b.cfg.Rows.GetMany(ctx, append(keys, queue))
+	if err != nil {
+		return nil, err
+	}
+	if row := rows[len(taken)]; schema.IsSet(row, schema.FieldPaused) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if q := b.queues[queue]; q != nil {
+			q.paused = true
+		}
+		b.recheck = append(b.recheck, queue) // it may have been resumed since
+		return nil, nil
+	}
+	for i, p := range taken {
+		var j schema.JobRecord
+		if rows[i].Exists() {
+			if j, err = schema.DecodeJob(p.Job, rows[i]); err != nil {
+				return nil, err
+			}
+		}
+		if j.Place() == p {
+			jobs = append(jobs, j)
+		} else if err := b.moves.drop(ctx, r.User, r.Queue, p); err != nil { // after a network split, a job may have two places
+			return nil, err
+		}
+	}
+	return jobs, nil
+}
+
+// present returns those of the places that still exist.
 func (b *Broker) present(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (left []schema.JobPlace, err error) {
 	rows, err := b.cfg.Rows.GetMany(ctx, placesOf(r, taken))
 	for i := range rows {

@@ -130,7 +130,7 @@ func TestAKeyMakesAJobUniqueWhileItWaits(t *testing.T) {
 		leased := w.gets("first")
 		other := w.add("third", keyed)
 		if other.ID == first.ID {
-			t.Error("the key still stood for a job that is leased")
+			t.Error("the key still named a job that is leased")
 		}
 		none := time.Duration(0)
 		_, err := w.service.Fail(t.Context(), w.who, first.ID, leased[0].Lease, "", &none)
@@ -138,7 +138,7 @@ func TestAKeyMakesAJobUniqueWhileItWaits(t *testing.T) {
 		w.must(w.service.Delete(t.Context(), w.who, other.ID))
 		w.gets("first")
 		if w.add("fourth", keyed).ID == other.ID {
-			t.Error("the key stands for a deleted job")
+			t.Error("the key names a deleted job")
 		}
 	})
 }

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// slice is the longest time that one request between nodes waits for jobs. A node that
+	// maxPoll is the longest time that one request between nodes waits for jobs. A node that
 	// stops, or whose client has gone, learns of it after that.
-	slice = 5 * time.Second
-	// patience is how long the nodes that may lead a queue are asked in turn, until one does.
-	patience = 3 * time.Second
+	maxPoll = 5 * time.Second
+	// leaderWait is how long the nodes that may lead a queue are asked in turn, until one does.
+	leaderWait = 3 * time.Second
 	// askTime is how much longer than its wait a request between nodes may take.
 	askTime = 4 * time.Second
 )
@@ -72,7 +72,7 @@ func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, 
 		if s.cfg.Stopping() {
 			left = 0
 		}
-		reply, err := s.ask(ctx, leaseRequest{User: who.User, Queue: queue, Max: most, For: lease, Wait: min(left, slice)})
+		reply, err := s.ask(ctx, leaseRequest{User: who.User, Queue: queue, Max: most, For: lease, Wait: min(left, maxPoll)})
 		if err != nil {
 			return nil, fmt.Errorf("lease jobs of %s: %w", queue, err)
 		}
@@ -80,7 +80,7 @@ func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, 
 			s.giveBack(context.WithoutCancel(ctx), who, reply.Jobs)
 			return nil, ctx.Err()
 		}
-		if len(reply.Jobs) > 0 || left <= slice {
+		if len(reply.Jobs) > 0 || left <= maxPoll {
 			return s.given(ctx, reply)
 		}
 	}
@@ -107,7 +107,7 @@ func (s *Service) given(ctx context.Context, reply leaseReply) ([]social.LeasedJ
 // giveBack returns jobs to where they were, for a worker that went away while it waited. If
 // that fails, they return when their lease runs out.
 func (s *Service) giveBack(ctx context.Context, who social.Identity, jobs []leasedJob) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
 	for _, given := range jobs {
 		j, err := s.record(schema.Majority(ctx), who, given.ID)
@@ -137,7 +137,7 @@ func (s *Service) ask(ctx context.Context, r leaseRequest) (leaseReply, error) {
 				failed = err
 			}
 		}
-		if ctx.Err() != nil || s.cfg.Now().Sub(began) >= patience {
+		if ctx.Err() != nil || s.cfg.Now().Sub(began) >= leaderWait {
 			return leaseReply{}, errors.Join(store.ErrUnavailable, failed)
 		}
 		select {

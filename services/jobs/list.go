@@ -10,9 +10,9 @@ import (
 	"grapevine/store"
 )
 
-// readJobs bounds the jobs read at once: with their payloads and results, they must fit into a
-// message between nodes.
-const readJobs = 12
+// readJobs bounds the jobs read at once: with their payloads, errors and results, they must fit
+// into a message between nodes.
+const readJobs = 8
 
 // List lists the jobs of one state in a queue of who: waiting ones in the order in which they
 // will be leased, ended ones latest first.
@@ -27,60 +27,80 @@ func (s *Service) List(ctx context.Context, who social.Identity, queue string, s
 	if cut.Limit < 1 || cut.Limit > social.MaxPage {
 		return page, social.InvalidField("limit", "must be 1 to %d", social.MaxPage)
 	}
-	if _, _, p, ok := schema.SplitPlace(schema.PlaceKey(who.User, queue, cut.Cursor)); cut.Cursor != "" && (!ok || p.State != state) {
-		return page, social.InvalidField("cursor", "is not one that a page of this list gave as next")
+	places, next, err := s.places(ctx, who.User, queue, state, cut)
+	if err != nil {
+		return page, err
+	}
+	jobs, err := s.inPlaces(ctx, who.User, places)
+	if err != nil {
+		return page, err
+	}
+	for _, j := range jobs {
+		var leases []store.Entry
+		if state == social.JobLeased {
+			leases = []store.Entry{j.place}
+		}
+		job, err := withLease(j.JobRecord, leases)
+		if err != nil {
+			return page, err
+		}
+		page.Items = append(page.Items, job)
+	}
+	page.Next = next
+	return page, nil
+}
+
+// places returns a page of the places of one state, and the cursor of the next page, if any.
+func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, cut social.Cut) (_ []store.Entry, next string, _ error) {
+	if _, _, p, ok := schema.SplitPlace(schema.PlaceKey(user, queue, cut.Cursor)); cut.Cursor != "" && (!ok || p.State != state) {
+		return nil, "", social.InvalidField("cursor", "is not one that a page of this list gave as next")
 	}
 	ended := state == social.JobDone || state == social.JobDead
-	places, err := s.cfg.Rows.Scan(ctx, schema.JobPlaces(who.User, queue, state, cut.Cursor, ended, cut.Limit+1))
+	places, err := s.cfg.Rows.Scan(ctx, schema.JobPlaces(user, queue, state, cut.Cursor, ended, cut.Limit+1))
 	if err != nil {
-		return page, fmt.Errorf("read the %s jobs of %s: %w", state, queue, err)
+		return nil, "", fmt.Errorf("read the %s jobs of %s: %w", state, queue, err)
 	}
 	if len(places) > cut.Limit {
 		places = places[:cut.Limit]
 		_, _, last, _ := schema.SplitPlace(places[cut.Limit-1].Key)
-		page.Next = last.Text()
+		next = last.Text()
 	}
-	for some := range slices.Chunk(places, readJobs) {
-		if page.Items, err = s.addTo(ctx, who, page.Items, some); err != nil {
-			return page, err
-		}
-	}
-	return page, nil
+	return places, next, nil
 }
 
-// addTo appends the jobs that stand in places, without those that have moved on.
-func (s *Service) addTo(ctx context.Context, who social.Identity, to []social.Job, places []store.Entry) ([]social.Job, error) {
-	keys := make([]store.Key, len(places))
-	for i, e := range places {
-		_, _, p, _ := schema.SplitPlace(e.Key)
-		keys[i] = schema.Job(who.User, p.Job)
-	}
-	rows, err := s.cfg.Rows.GetMany(ctx, keys)
-	if err != nil {
-		return to, fmt.Errorf("read jobs: %w", err)
-	}
-	for i, e := range places {
-		_, _, p, _ := schema.SplitPlace(e.Key)
-		if !rows[i].Exists() {
-			continue
+// placed is a job with the row of its place.
+type placed struct {
+	schema.JobRecord
+	place store.Entry
+}
+
+// inPlaces returns the jobs in some places, without those that have moved on.
+func (s *Service) inPlaces(ctx context.Context, user string, places []store.Entry) (jobs []placed, _ error) {
+	for some := range slices.Chunk(places, readJobs) {
+		keys := make([]store.Key, len(some))
+		for i, e := range some {
+			_, _, p, _ := schema.SplitPlace(e.Key)
+			keys[i] = schema.Job(user, p.Job)
 		}
-		j, err := schema.DecodeJob(p.Job, rows[i])
+		rows, err := s.cfg.Rows.GetMany(ctx, keys)
 		if err != nil {
-			return to, err
+			return nil, fmt.Errorf("read jobs: %w", err)
 		}
-		var leased []store.Entry
-		if p.State == social.JobLeased {
-			leased = places[i : i+1]
-		} else if j.Place() != p {
-			continue
+		for i, e := range some {
+			if !rows[i].Exists() {
+				continue
+			}
+			_, _, p, _ := schema.SplitPlace(e.Key)
+			j, err := schema.DecodeJob(p.Job, rows[i])
+			if err != nil {
+				return nil, err
+			}
+			if p.State == social.JobLeased || j.Place() == p {
+				jobs = append(jobs, placed{j, e})
+			}
 		}
-		job, err := standing(j, leased)
-		if err != nil {
-			return to, err
-		}
-		to = append(to, job)
 	}
-	return to, nil
+	return jobs, nil
 }
 
 // Queues lists the queues of who by name, with the number of their jobs.
@@ -114,7 +134,7 @@ func (s *Service) Queues(ctx context.Context, who social.Identity) ([]social.Que
 	}
 	for i, name := range names {
 		n := counts[len(states)*i:]
-		queues[i] = social.Queue{Name: name, Waiting: n[0], Leased: n[1], Done: n[2], Dead: n[3]}
+		queues[i] = social.Queue{Name: name, Waiting: n[0], Leased: n[1], Done: n[2], Dead: n[3], Paused: schema.IsSet(rows[i].Row, schema.FieldPaused)}
 		if n[0] == 0 {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 
 // tend brings the queues in line with the partitions that this node leads.
 func (b *Broker) tend(ctx context.Context) error {
-	wanted := b.sort()
+	wanted := b.checkLeadership()
 	if len(wanted) > 0 {
 		if err := b.load(ctx, wanted); err != nil {
 			b.mu.Lock()
@@ -30,9 +30,9 @@ func (b *Broker) tend(ctx context.Context) error {
 	return nil
 }
 
-// sort drops the partitions that this node no longer leads, and returns those that must be
-// read.
-func (b *Broker) sort() (wanted []store.Partition) {
+// checkLeadership drops the partitions that this node no longer leads, and returns those that
+// must be loaded.
+func (b *Broker) checkLeadership() (wanted []store.Partition) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i := range b.cfg.Partitions() {
@@ -56,12 +56,12 @@ func (b *Broker) drop(p store.Partition) {
 			q.wakeAll()
 			delete(b.queues, k)
 			delete(b.awaited, q)
-			if r := b.rosters[q.name]; r != nil {
+			if r := b.own[q.name]; r != nil {
 				r.remove(k)
 			}
 		}
 	}
-	for _, a := range []*agenda{&b.leases, &b.plans, &b.doors} {
+	for _, a := range []*timers{&b.leases, &b.schedules, &b.unverified} {
 		for row := range a.known {
 			if b.cfg.PartitionOf(row.Slot) == p {
 				a.remove(row)
@@ -137,7 +137,11 @@ func (b *Broker) loadQueue(ctx context.Context, user, queue string) error {
 	if err != nil {
 		return err
 	}
-	b.noteAll(schedules)
+	row, err := b.cfg.Rows.Get(ctx, schema.Queue(user, queue))
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	b.noteAll(append(schedules, store.Entry{Key: schema.Queue(user, queue), Row: row}))
 	return eachPriority(ctx, b.cfg.Rows, user, queue, func(first schema.JobPlace) {
 		b.mu.Lock()
 		defer b.mu.Unlock()

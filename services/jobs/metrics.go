@@ -5,36 +5,23 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
-
-	"grapevine/services/social"
 )
 
 // The events that Service counts.
 const (
-	added  = "added"
-	done   = "done"
-	failed = "failed" // and due again
-	died   = "dead"
+	added   = "added"
+	done    = "done"
+	failed  = "failed" // and due again
+	died    = "dead"
+	snoozed = "snoozed"
 )
-
-// eventOf returns the event with which a lease ended, by the state that followed.
-func eventOf(s social.JobState) string {
-	switch s {
-	case social.JobDone:
-		return done
-	case social.JobDead:
-		return died
-	default:
-		return failed
-	}
-}
 
 func newEvents(r prometheus.Registerer) *prometheus.CounterVec {
 	events := promauto.With(r).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "jobs", Name: "events_total",
-		Help: "What programs told this node of jobs: added, done, failed (and due again), dead (given up after the last attempt)."}, []string{"event"})
+		Help: "What programs told this node of jobs: added, done, failed (and due again), dead (given up), snoozed (put off without using an attempt)."}, []string{"event"})
 	// Create each series at 0: rates and alerts miss the first event of a series that begins
 	// with it.
-	for _, event := range []string{added, done, failed, died} {
+	for _, event := range []string{added, done, failed, died, snoozed} {
 		events.WithLabelValues(event)
 	}
 	return events
@@ -56,7 +43,7 @@ func newMetrics(r prometheus.Registerer, b *Broker) *metrics {
 	}
 	gauge("leased", "Jobs that workers have, of the partitions that this node leads.",
 		func() float64 { return float64(len(b.leases.entries)) })
-	gauge("oldest_due_seconds", "For how long the job has been due that waits longest, of the partitions that this node leads, 0 when none is.",
+	gauge("oldest_due_seconds", "For how long the job has been due that waits longest, of the partitions that this node leads, 0 when none is. Paused queues do not count.",
 		func() float64 { return b.oldest().Seconds() })
 	return &metrics{
 		leased:  counter("leased_total", "Jobs that this node gave to workers."),
@@ -69,7 +56,7 @@ func (b *Broker) oldest() (age time.Duration) {
 	now := b.cfg.Now()
 	for _, q := range b.queues {
 		for _, l := range q.levels {
-			if len(l.next) > 0 {
+			if len(l.next) > 0 && !q.paused {
 				age = max(age, now.Sub(l.next[0].At))
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"grapevine/store"
 )
 
-// moves writes the steps of jobs. A step takes the job from the place where it stands, on the
+// moves writes the steps of jobs. A step takes the job from its place, on the
 // condition that it is still there, so no two can take it from there.
 type moves struct{ rows store.Rows }
 
@@ -19,12 +19,7 @@ type moves struct{ rows store.Rows }
 func (m moves) step(ctx context.Context, user string, from schema.JobPlace, j *schema.JobRecord) error {
 	held := j.Keyed && from.State == social.JobWaiting
 	for j.Keyed = j.Key != "" && j.State == social.JobWaiting; ; j.Keyed = false {
-		w := store.Write{Serial: true, Mutations: []store.Mutation{schema.ChangedJob(user, *j)}}
-		if to := j.Place(); to != from {
-			w.Mutations = append(w.Mutations,
-				store.Mutation{Key: from.Key(user, j.Queue), Op: store.Remove, If: store.IfExists},
-				store.Mutation{Key: to.Key(user, j.Queue), Op: store.Put})
-		}
+		w := store.Write{Serial: true, Mutations: move(user, from, *j)}
 		if j.Keyed && !held {
 			w.Mutations = append(w.Mutations, claim(user, *j))
 		}
@@ -35,12 +30,23 @@ func (m moves) step(ctx context.Context, user string, from schema.JobPlace, j *s
 	}
 }
 
+// move returns the mutations of a step, apart from the job's key.
+func move(user string, from schema.JobPlace, j schema.JobRecord) []store.Mutation {
+	ms := []store.Mutation{schema.ChangedJob(user, j)}
+	if to := j.Place(); to != from {
+		ms = append(ms,
+			store.Mutation{Key: from.Key(user, j.Queue), Op: store.Remove, If: store.IfExists},
+			store.Mutation{Key: to.Key(user, j.Queue), Op: store.Put})
+	}
+	return ms
+}
+
 // claim returns the mutation that makes a waiting job the one with its key.
 func claim(user string, j schema.JobRecord) store.Mutation {
 	return store.Mutation{Key: schema.JobKey(user, j.Queue, j.Key), Op: store.Put, If: store.IfAbsent, Value: []byte(j.ID)}
 }
 
-// drop removes the row of a place whose job is gone, or stands elsewhere.
+// drop removes the row of a place whose job is gone, or has another place.
 func (m moves) drop(ctx context.Context, user, queue string, p schema.JobPlace) error {
 	_, err := m.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: p.Key(user, queue), Op: store.Remove}}})
 	return err

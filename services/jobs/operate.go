@@ -18,17 +18,15 @@ const moveTries = 8
 // if a worker has the job.
 func (s *Service) Retry(ctx context.Context, who social.Identity, id string) (social.Job, error) {
 	for range moveTries {
-		now, err := s.still(ctx, who, id)
+		at, err := s.locate(ctx, who, id)
 		if err != nil {
 			return social.Job{}, err
 		}
-		if len(now.leases) > 0 {
+		if len(at.leases) > 0 {
 			return social.Job{}, social.Errorf(social.Conflict, "a worker has the job: wait until it ends, or its lease runs out")
 		}
-		j, from := now.JobRecord, now.Place()
-		j.JobStanding = schema.JobStanding{State: social.JobWaiting, At: dueAt(time.Time{}, s.now(ctx, who)), Keyed: j.Keyed}
-		j.Result = nil
-		err = s.moves.step(ctx, who.User, from, &j)
+		j := renewed(at.JobRecord, s.now(ctx, who))
+		err = s.moves.step(ctx, who.User, at.Place(), &j)
 		if err == nil {
 			return shown(j, time.Time{}), nil
 		}
@@ -36,14 +34,89 @@ func (s *Service) Retry(ctx context.Context, who social.Identity, id string) (so
 			return social.Job{}, fmt.Errorf("send job %s again: %w", id, err)
 		}
 	}
-	return social.Job{}, restless()
+	return social.Job{}, errContended()
+}
+
+// renewed returns a job that is due now, and has all its attempts left.
+func renewed(j schema.JobRecord, now time.Time) schema.JobRecord {
+	j.State, j.At, j.Attempts, j.Error, j.Result = social.JobWaiting, dueAt(now, now), 0, "", nil
+	return j
+}
+
+const (
+	// retryChunk is how many dead jobs are retried with one write.
+	retryChunk = 100
+	// retryTime is how long one request retries dead jobs.
+	retryTime = 2 * time.Second
+)
+
+// RetryDead is Retry for the dead jobs of a queue of who, latest first. If there are too many for
+// one call, the result has the cursor for the next. Jobs that die again meanwhile stay dead.
+func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cursor string) (done social.RetriedJobs, _ error) {
+	if err := checkQueue(who, queue); err != nil {
+		return done, err
+	}
+	began, now := s.cfg.Now(), s.now(ctx, who)
+	for done.Next = cursor; ; {
+		places, next, err := s.places(ctx, who.User, queue, social.JobDead, social.Cut{Cursor: done.Next, Limit: retryChunk})
+		if err != nil {
+			return done, err
+		}
+		jobs, err := s.inPlaces(ctx, who.User, places)
+		if err != nil {
+			return done, err
+		}
+		n, err := s.retryAll(ctx, who.User, jobs, now)
+		if err != nil {
+			return done, fmt.Errorf("retry the dead jobs of %s: %w", queue, err)
+		}
+		done.Retried, done.Next = done.Retried+n, next
+		if next == "" || s.cfg.Now().Sub(began) >= retryTime {
+			return done, nil
+		}
+	}
+}
+
+// retryAll retries dead jobs, and returns how many were still dead. Jobs without a key share
+// one write, unless that fails because one of them has moved.
+func (s *Service) retryAll(ctx context.Context, user string, jobs []placed, now time.Time) (n int, _ error) {
+	var singly, together []placed
+	w := store.Write{Serial: true}
+	for _, dead := range jobs {
+		if dead.Key != "" {
+			singly = append(singly, dead)
+			continue
+		}
+		j := renewed(dead.JobRecord, now)
+		j.Errors = nil // they stay as they are, and would make the write too large
+		together, w.Mutations = append(together, dead), append(w.Mutations, move(user, dead.Place(), j)...)
+	}
+	if len(together) > 0 {
+		switch _, err := s.cfg.Rows.Write(ctx, w); {
+		case err == nil:
+			n = len(together)
+		case errors.Is(err, store.ErrNotFound):
+			singly = jobs
+		default:
+			return 0, err
+		}
+	}
+	for _, dead := range singly {
+		j := renewed(dead.JobRecord, now)
+		if err := s.moves.step(ctx, user, dead.Place(), &j); err == nil {
+			n++
+		} else if !errors.Is(err, store.ErrNotFound) {
+			return n, err
+		}
+	}
+	return n, nil
 }
 
 // Delete deletes a job of who, even if a worker has it: what that says of it is refused. It does
 // nothing if there is none, since the request may be a repetition.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	for range moveTries {
-		now, err := s.still(ctx, who, id)
+		at, err := s.locate(ctx, who, id)
 		if social.KindOf(err) == social.NotFound {
 			return nil
 		}
@@ -51,13 +124,13 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 			return err
 		}
 		w := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Job(who.User, id), Op: store.Remove}}}
-		if len(now.leases) == 0 {
-			w.Mutations = append(w.Mutations, store.Mutation{Key: now.Place().Key(who.User, now.Queue), Op: store.Remove, If: store.IfExists})
-			if now.Keyed && now.State == social.JobWaiting {
-				w.Mutations = append(w.Mutations, store.Mutation{Key: schema.JobKey(who.User, now.Queue, now.Key), Op: store.Remove})
+		if len(at.leases) == 0 {
+			w.Mutations = append(w.Mutations, store.Mutation{Key: at.Place().Key(who.User, at.Queue), Op: store.Remove, If: store.IfExists})
+			if at.Keyed && at.State == social.JobWaiting {
+				w.Mutations = append(w.Mutations, store.Mutation{Key: schema.JobKey(who.User, at.Queue, at.Key), Op: store.Remove})
 			}
 		}
-		for _, e := range now.leases {
+		for _, e := range at.leases {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: e.Key, Op: store.Remove, If: store.IfExists})
 		}
 		if _, err = s.cfg.Rows.Write(ctx, w); err == nil {
@@ -67,47 +140,34 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 			return fmt.Errorf("delete job %s: %w", id, err)
 		}
 	}
-	return restless()
+	return errContended()
 }
 
-// now is a job, and the places in which workers have it.
-type now struct {
+// located is a job, and the places in which workers have it.
+type located struct {
 	schema.JobRecord
 	leases []store.Entry
 }
 
-// still reads a job that is to be moved. It asks a majority, since the job may have moved a
+// locate reads a job that is to be moved. It asks a majority, since the job may have moved a
 // moment ago.
-func (s *Service) still(ctx context.Context, who social.Identity, id string) (now, error) {
-	sure := schema.Majority(ctx)
-	j, err := s.record(sure, who, id)
+func (s *Service) locate(ctx context.Context, who social.Identity, id string) (located, error) {
+	read := schema.Majority(ctx)
+	j, err := s.record(read, who, id)
 	if errors.Is(err, store.ErrUnavailable) {
-		sure = ctx
-		j, err = s.record(sure, who, id)
+		read = ctx
+		j, err = s.record(read, who, id)
 	}
 	if err != nil || j.State != social.JobWaiting {
-		return now{JobRecord: j}, err
+		return located{JobRecord: j}, err
 	}
-	leases, err := s.cfg.Rows.Scan(sure, schema.LeasesOf(who.User, j.Queue, id))
+	leases, err := s.cfg.Rows.Scan(read, schema.LeasesOf(who.User, j.Queue, id))
 	if err != nil {
-		return now{}, fmt.Errorf("read the lease of job %s: %w", id, err)
+		return located{}, fmt.Errorf("read the lease of job %s: %w", id, err)
 	}
-	return now{j, leases}, nil
+	return located{j, leases}, nil
 }
 
-func restless() error {
+func errContended() error {
 	return social.Errorf(social.Overloaded, "workers take and return the job too fast; try again")
-}
-
-// DeleteQueue deletes a queue of who, with its schedules and jobs. It does nothing if there is
-// none. Jobs of a large queue go within seconds.
-func (s *Service) DeleteQueue(ctx context.Context, who social.Identity, queue string) error {
-	if err := checkQueue(who, queue); err != nil {
-		return err
-	}
-	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Queue(who.User, queue), Op: store.Remove}}})
-	if err != nil {
-		return fmt.Errorf("delete queue %s: %w", queue, err)
-	}
-	return nil
 }

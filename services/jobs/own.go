@@ -36,23 +36,23 @@ func checkOpen(who social.Identity, queue string) error {
 	return social.InvalidField("queue", "names that begin with %q are for what the cluster does itself; choose another", social.OwnQueues)
 }
 
-// roster says, for the cluster's own queues of one name, when each has a job that is due.
+// ownQueues says, for the cluster's own queues of one name, when each has a job that is due.
 // Broker.mu guards it.
-type roster struct {
-	agenda
+type ownQueues struct {
+	timers
 	changed chan struct{}
 }
 
-// roster returns that of a name, and makes one if there is none. The caller holds b.mu.
-func (b *Broker) roster(name string) *roster {
-	if b.rosters[name] == nil {
-		b.rosters[name] = &roster{newAgenda(), make(chan struct{}, 1)}
+// ownQueues returns the cluster's own queues of a name. The caller holds b.mu.
+func (b *Broker) ownQueues(name string) *ownQueues {
+	if b.own[name] == nil {
+		b.own[name] = &ownQueues{newTimers(), make(chan struct{}, 1)}
 	}
-	return b.rosters[name]
+	return b.own[name]
 }
 
 // note enters a queue that has changed, and has a worker look.
-func (r *roster) note(q *queue, now time.Time) {
+func (r *ownQueues) note(q *queue, now time.Time) {
 	k := schema.Queue(q.user, q.name)
 	if len(q.levels) == 0 {
 		r.remove(k)
@@ -71,7 +71,7 @@ func (b *Broker) await(ctx context.Context, name string) string {
 	for ctx.Err() == nil {
 		var due <-chan time.Time
 		b.mu.Lock()
-		r := b.roster(name)
+		r := b.ownQueues(name)
 		if len(r.entries) > 0 {
 			first, now := r.entries[0], b.cfg.Now()
 			if !first.at.After(now) {
@@ -145,10 +145,7 @@ func (w worker) next(ctx context.Context, who social.Identity) error {
 	result, failed := w.attempt(ctx, who, job)
 	switch social.KindOf(failed) {
 	case social.Invalid, social.NotFound, social.Forbidden, social.Conflict, social.TooLarge:
-		_, err = w.settle(ctx, who, job.ID, job.Lease, func(j *schema.JobRecord, now time.Time) {
-			fail(j, failed.Error(), now)
-			j.State = social.JobDead
-		})
+		_, err = w.GiveUp(ctx, who, job.ID, job.Lease, failed.Error())
 	default:
 		if failed == nil {
 			_, err = w.Complete(ctx, who, job.ID, job.Lease, result)

@@ -23,6 +23,7 @@ type queue struct {
 	workers    []chan struct{}
 	asked      bool // a worker waits to hear whether there are jobs
 	leased     int
+	paused     bool
 }
 
 // level holds the next waiting jobs of one priority, in the order in which they are due. The
@@ -80,7 +81,12 @@ func (q *queue) prune() {
 }
 
 // room returns how many more jobs of the queue may be leased, up to most.
-func (q *queue) room(most int) int { return max(min(most, social.MaxLeasedJobs-q.leased), 0) }
+func (q *queue) room(most int) int {
+	if q.paused {
+		return 0
+	}
+	return max(min(most, social.MaxLeasedJobs-q.leased), 0)
+}
 
 // take takes up to most jobs that are due. It takes none of a lower priority while jobs of a
 // higher one may still have to be read.
@@ -104,8 +110,8 @@ func (q *queue) take(most int, now time.Time) (taken []schema.JobPlace) {
 // unread reports whether rows have to be read to know the next job.
 func (l *level) unread() bool { return len(l.next) == 0 && l.more }
 
-// lacking returns the levels of which rows are to be read.
-func (q *queue) lacking() (levels []*level) {
+// low returns the levels of which rows are to be read.
+func (q *queue) low() (levels []*level) {
 	for _, l := range q.levels {
 		if l.more && len(l.next) < window/2 {
 			levels = append(levels, l)
@@ -149,7 +155,7 @@ func (q *queue) wakeAll() {
 	q.workers, q.asked = nil, false
 }
 
-// forget strikes a worker off the list, and reports whether it was there: it is not if it was
+// forget removes a worker from the list, and reports whether it was there: it is not if it was
 // woken.
 func (q *queue) forget(worker chan struct{}) bool {
 	at := slices.Index(q.workers, worker)

@@ -25,11 +25,11 @@ func (s *Service) get(ctx context.Context, who social.Identity, id string) (soci
 	if err != nil {
 		return social.Job{}, fmt.Errorf("read the lease of job %s: %w", id, err)
 	}
-	return standing(j, leased)
+	return withLease(j, leased)
 }
 
-// standing returns a job as the API shows it, given the places in which workers have it.
-func standing(j schema.JobRecord, leased []store.Entry) (social.Job, error) {
+// withLease returns a job as the API shows it, given the places in which workers have it.
+func withLease(j schema.JobRecord, leased []store.Entry) (social.Job, error) {
 	var until time.Time
 	if j.State == social.JobWaiting && len(leased) > 0 {
 		var err error
@@ -55,7 +55,20 @@ func (s *Service) record(ctx context.Context, who social.Identity, id string) (s
 	if err != nil {
 		return schema.JobRecord{}, fmt.Errorf("read job %s: %w", id, err)
 	}
-	return schema.DecodeJob(id, row)
+	j, err := schema.DecodeJob(id, row)
+	if err == nil && who.Queue != "" && who.Queue != j.Queue {
+		return schema.JobRecord{}, noJob(id)
+	}
+	return j, err
+}
+
+// latest is record by a majority of the owners, if one can be reached.
+func (s *Service) latest(ctx context.Context, who social.Identity, id string) (schema.JobRecord, error) {
+	j, err := s.record(schema.Majority(ctx), who, id)
+	if errors.Is(err, store.ErrUnavailable) {
+		return s.record(ctx, who, id)
+	}
+	return j, err
 }
 
 // shown returns a job as the API shows it. Leased is until when a worker has it, zero if none
@@ -63,7 +76,7 @@ func (s *Service) record(ctx context.Context, who social.Identity, id string) (s
 func shown(j schema.JobRecord, leased time.Time) social.Job {
 	out := social.Job{
 		ID: j.ID, Queue: j.Queue, State: j.State, Payload: j.Payload, Priority: j.Priority, Key: j.Key,
-		Attempts: j.Attempts, MaxAttempts: j.MaxAttempts, Error: j.Error, Result: j.Result, CreatedAt: social.TimeOf(j.ID),
+		Attempts: j.Attempts, MaxAttempts: j.MaxAttempts, Error: j.Error, Errors: j.Errors, Result: j.Result, CreatedAt: j.CreatedAt,
 	}
 	switch {
 	case !leased.IsZero():

@@ -52,8 +52,9 @@ func (s *Service) Complete(ctx context.Context, who social.Identity, id, lease s
 			return social.Job{}, err
 		}
 	}
-	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) {
+	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) string {
 		j.State, j.At, j.Error, j.Result = social.JobDone, dueAt(time.Time{}, now), "", result
+		return done
 	})
 }
 
@@ -63,21 +64,45 @@ func (s *Service) Fail(ctx context.Context, who social.Identity, id, lease, why 
 	if pause != nil && (*pause < 0 || *pause > social.MaxJobDelay) {
 		return social.Job{}, social.InvalidField("retry_in", "must be 0 to %d seconds", int(social.MaxJobDelay.Seconds()))
 	}
-	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) {
-		fail(j, why, now)
-		if j.State == social.JobWaiting {
-			wait := Backoff(j.Attempts)
-			if pause != nil {
-				wait = *pause
-			}
-			j.At = j.At.Add(wait).Truncate(time.Millisecond)
+	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) string {
+		if fail(j, why, now); j.State == social.JobDead {
+			return died
 		}
+		wait := Backoff(j.Attempts)
+		if pause != nil {
+			wait = *pause
+		}
+		j.At = j.At.Add(wait).Truncate(time.Millisecond)
+		return failed
+	})
+}
+
+// GiveUp is Fail for a job that must not be tried again: it is dead at once.
+func (s *Service) GiveUp(ctx context.Context, who social.Identity, id, lease, why string) (social.Job, error) {
+	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) string {
+		fail(j, why, now)
+		j.State = social.JobDead
+		return died
+	})
+}
+
+// Snooze returns a leased job to its queue, where it is due after a pause. The attempt does not count.
+func (s *Service) Snooze(ctx context.Context, who social.Identity, id, lease string, pause time.Duration) (social.Job, error) {
+	if pause < 0 || pause > social.MaxJobDelay {
+		return social.Job{}, social.InvalidField("seconds", "must be 0 to %d", int(social.MaxJobDelay.Seconds()))
+	}
+	return s.settle(ctx, who, id, lease, func(j *schema.JobRecord, now time.Time) string {
+		j.State, j.At = social.JobWaiting, dueAt(now.Add(pause), now)
+		j.Attempts--
+		return snoozed
 	})
 }
 
 // fail records a failed attempt: the job is due now or, after its last attempt, dead.
 func fail(j *schema.JobRecord, why string, now time.Time) {
 	j.State, j.At, j.Error = social.JobWaiting, dueAt(time.Time{}, now), cut(why)
+	j.Errors = append(j.Errors, social.JobError{Attempt: j.Attempts, At: j.At, Error: j.Error})
+	j.Errors = j.Errors[max(len(j.Errors)-social.MaxJobErrors, 0):]
 	if j.Attempts >= j.MaxAttempts {
 		j.State = social.JobDead
 	}
@@ -91,17 +116,22 @@ func cut(text string) string {
 	return strings.ToValidUTF8(text[:social.MaxJobError], "") + "…"
 }
 
-// settle ends a lease, with what end makes of the job.
-func (s *Service) settle(ctx context.Context, who social.Identity, id, lease string, end func(*schema.JobRecord, time.Time)) (social.Job, error) {
+// settle ends a lease. End changes the job, and returns the event to be counted.
+func (s *Service) settle(ctx context.Context, who social.Identity, id, lease string, end func(*schema.JobRecord, time.Time) string) (social.Job, error) {
 	j, err := schema.Confirm(ctx, func(ctx context.Context) (schema.JobRecord, error) { return s.record(ctx, who, id) })
 	if err != nil {
 		return social.Job{}, err
 	}
 	if !isLease(lease) {
-		return social.Job{}, overdue()
+		return social.Job{}, errLeaseEnded()
+	}
+	if j.Attempts != attemptOf(lease)-1 { // this node may lack the end of the attempt before, with its error
+		if j, err = s.latest(ctx, who, id); err != nil {
+			return social.Job{}, err
+		}
 	}
 	j.Attempts, j.Lease = attemptOf(lease), lease
-	end(&j, s.now(ctx, who))
+	event := end(&j, s.now(ctx, who))
 	err = s.moves.step(ctx, who.User, schema.JobPlace{State: social.JobLeased, Job: id, Lease: lease}, &j)
 	if errors.Is(err, store.ErrNotFound) {
 		return s.settled(ctx, who, j)
@@ -109,7 +139,7 @@ func (s *Service) settle(ctx context.Context, who social.Identity, id, lease str
 	if err != nil {
 		return social.Job{}, fmt.Errorf("end the lease of job %s: %w", id, err)
 	}
-	s.events.WithLabelValues(eventOf(j.State)).Inc()
+	s.events.WithLabelValues(event).Inc()
 	return shown(j, time.Time{}), nil
 }
 
@@ -121,20 +151,17 @@ func isLease(lease string) bool {
 // settled answers a worker whose lease has ended. It is no fault if the worker said the same
 // before, and missed the reply.
 func (s *Service) settled(ctx context.Context, who social.Identity, said schema.JobRecord) (social.Job, error) {
-	j, err := s.record(schema.Majority(ctx), who, said.ID)
-	if errors.Is(err, store.ErrUnavailable) {
-		j, err = s.record(ctx, who, said.ID)
-	}
+	j, err := s.latest(ctx, who, said.ID)
 	if err != nil {
 		return social.Job{}, err
 	}
-	if j.Lease == said.Lease && j.State == said.State && j.Error == said.Error {
+	if j.Lease == said.Lease && j.State == said.State && j.Attempts == said.Attempts && j.Error == said.Error {
 		return shown(j, time.Time{}), nil
 	}
-	return social.Job{}, overdue()
+	return social.Job{}, errLeaseEnded()
 }
 
-func overdue() error {
+func errLeaseEnded() error {
 	return &social.Error{Kind: social.Conflict, Field: "lease", Detail: "has ended: the job went back to its queue, and another worker may have it; drop it, and lease the next"}
 }
 
@@ -148,7 +175,7 @@ func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease str
 		return social.Job{}, err
 	}
 	if !isLease(lease) {
-		return social.Job{}, overdue()
+		return social.Job{}, errLeaseEnded()
 	}
 	place := schema.JobPlace{State: social.JobLeased, Job: id, Lease: lease}.Key(who.User, j.Queue)
 	now := s.now(ctx, who)
@@ -157,7 +184,7 @@ func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease str
 	row, err := s.cfg.Rows.Get(ctx, place)
 	if err == nil {
 		if until, err := schema.DecodeLease(row); err == nil && until.Before(now) {
-			return social.Job{}, overdue()
+			return social.Job{}, errLeaseEnded()
 		}
 	}
 	until := dueAt(now.Add(by), now)
@@ -165,7 +192,7 @@ func (s *Service) Extend(ctx context.Context, who social.Identity, id, lease str
 		Key: place, Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{schema.LeaseUntil(until)},
 	}}})
 	if errors.Is(err, store.ErrNotFound) {
-		return social.Job{}, overdue()
+		return social.Job{}, errLeaseEnded()
 	}
 	if err != nil {
 		return social.Job{}, fmt.Errorf("extend the lease of job %s: %w", id, err)

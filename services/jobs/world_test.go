@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -20,11 +21,12 @@ import (
 
 // world is an account with a store and nodes, of which one leads. It lives in a synctest bubble.
 type world struct {
-	t       *testing.T
-	rows    *servicetest.Store
-	who     social.Identity
-	service *jobs.Service
-	linger  atomic.Int64 // see lingering
+	t         *testing.T
+	rows      *servicetest.Store
+	who       social.Identity
+	service   *jobs.Service
+	linger    atomic.Int64 // see lingering
+	upgrading atomic.Bool
 
 	mu     sync.Mutex
 	passed time.Duration // by which clocks are ahead
@@ -48,7 +50,7 @@ func inBubble(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, rows: servicetest.New(nil), nodes: map[string]*jobs.Broker{}}
 		w.who.User = social.NewID(4711, time.Now())
-		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, Now: w.now})
+		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, Now: w.now, Upgrading: w.upgrading.Load})
 		w.start("a")
 		w.lead("a")
 		test(t, w)
@@ -206,4 +208,21 @@ func refusedFor(t *testing.T, field string, err error) {
 	if !errors.As(err, &said) || said.Kind != social.Invalid || said.Field != field {
 		t.Errorf("got %v, want an error about %s", err, field)
 	}
+}
+
+// queue returns the queue q as it is listed.
+func (w *world) queue() social.Queue {
+	w.t.Helper()
+	queues, err := w.service.Queues(w.t.Context(), w.who)
+	w.must(err)
+	return queues[slices.IndexFunc(queues, func(q social.Queue) bool { return q.Name == "q" })]
+}
+
+// numbered returns a batch of jobs whose payloads are the texts of the numbers from 0 on.
+func numbered(n int) []social.NewJob {
+	batch := make([]social.NewJob, n)
+	for i := range batch {
+		batch[i].Payload = fmt.Appendf(nil, `"%d"`, i)
+	}
+	return batch
 }

@@ -27,12 +27,20 @@ type Job struct {
 	Attempts    int             `json:"attempts" doc:"How often workers began it, since it was made or sent again."`
 	MaxAttempts int             `json:"max_attempts"`
 	Error       string          `json:"error,omitempty" doc:"Why the last attempt failed."`
+	Errors      []JobError      `json:"errors,omitempty" doc:"The latest 20 attempts that failed, oldest first. They stay when the job is retried or done."`
 	Result      json.RawMessage `json:"result,omitempty" doc:"What the worker said when it was done."`
 
 	CreatedAt   time.Time  `json:"created_at"`
 	RunAt       *time.Time `json:"run_at,omitempty" doc:"When it is due, while it waits."`
 	LeasedUntil *time.Time `json:"leased_until,omitempty" doc:"When it returns to the queue, while a worker has it."`
 	FinishedAt  *time.Time `json:"finished_at,omitempty"`
+}
+
+// JobError is an attempt at a job that failed.
+type JobError struct {
+	Attempt int       `json:"attempt"`
+	At      time.Time `json:"at"`
+	Error   string    `json:"error"`
 }
 
 // LeasedJob is a job as a worker gets it.
@@ -54,6 +62,22 @@ type Queue struct {
 	Done    int    `json:"done"`
 	Dead    int    `json:"dead"`
 	Oldest  int    `json:"oldest_seconds" doc:"For how long the job has been due that waits longest, 0 if none is."`
+	Paused  bool   `json:"paused,omitempty" doc:"Workers get no jobs until the queue is resumed."`
+}
+
+// RetriedJobs is the result of one request to retry the dead jobs of a queue.
+type RetriedJobs struct {
+	Retried int    `json:"retried" doc:"How many jobs are due again."`
+	Next    string `json:"next,omitempty" doc:"Present if dead jobs are left: repeat the request with it as cursor."`
+}
+
+// WorkerToken lets a program work on the jobs of one queue, and do nothing else.
+type WorkerToken struct {
+	ID          string    `json:"id"`
+	Queue       string    `json:"queue"`
+	Description string    `json:"description,omitempty"`
+	CreatedAt   time.Time `json:"created_at"`
+	Token       string    `json:"token,omitempty" doc:"Send it as Authorization: Bearer TOKEN. Only the reply that creates the token has it."`
 }
 
 // JobSchedule puts a job into a queue at certain times.
@@ -97,6 +121,9 @@ const (
 	MaxJobPayload   = 60_000    // bytes
 	MaxJobResult    = 16_000    // bytes
 	MaxJobError     = 1000      // bytes kept
+	MaxJobErrors    = 20        // failed attempts kept of a job
+	MaxJobsAdded    = 100       // with one request
+	MaxWorkerTokens = 100       // of a queue
 	MaxJobKey       = 128       // bytes
 	MaxJobPriority  = 100       // and as much below 0
 	MaxJobAttempts  = 100

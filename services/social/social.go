@@ -34,6 +34,8 @@ type Identity struct {
 	Expires time.Time
 	// Generation is that of the account's tokens. A token of an earlier one is not valid.
 	Generation string
+	// Queue is set for a worker token, and names the only queue on which it may work.
+	Queue string
 }
 
 // Anonymous reports whether nobody is logged in.

@@ -720,8 +720,17 @@ func jobs(t *testing.T, s *stage) {
 	p.run(`document.querySelector('.item').id = 'before'`)
 	p.click(".item button") // do it now: it waits until a worker comes
 	p.visible(".item:not(#before)")
-	a.call("POST", "/v1/queues/thumbnails/lease", map[string]int{"wait": 5})
+	p.click("#pause")
+	p.shows(".title .pill", "Paused")
+	p.click("#pause")
+	p.shows("#pause", "Pause")
+	leased = a.call("POST", "/v1/queues/thumbnails/lease", map[string]int{"wait": 5})["items"].([]any)[0].(map[string]any)
 	p.refreshed(`document.querySelector('.foot').textContent.includes('There are none')`)
+	a.call("POST", "/v1/jobs/"+id+"/fail", map[string]any{"lease": leased["lease"], "error": "still broken"})
+	p.click(".tabs a[href$='/dead']")
+	p.shows(".failures", "2 failed attempts")
+	p.click("#retry-dead")
+	p.shows("#say", "1 job will be done again")
 }
 
 func keys(t *testing.T, s *stage) {

@@ -4,6 +4,7 @@
 package builtin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,6 +26,7 @@ import (
 // Jobs is what the service needs of services/jobs.
 type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
+	Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 }
 
@@ -51,19 +53,31 @@ func (s *Service) order(ctx context.Context, who social.Identity, job social.New
 // lateness is how far in the past the time of a post may be: clocks differ, and requests are repeated.
 const lateness = time.Minute
 
-// Schedule has a post published at a time. It is refused now if it could not be published now.
+// Schedule has a post published at a time. It is refused now if it could not be published now. A
+// request that is repeated with its key returns the first job, even after the time.
 func (s *Service) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
+	checked, err := s.checkPost(ctx, who, n, at)
+	if err != nil {
+		if first, missing := s.Jobs.Ordered(ctx, who, social.PostsQueue, n.Key); missing == nil {
+			return first, nil
+		}
+		return social.Job{}, err
+	}
+	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, checked, checked.Media...)
+}
+
+func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
 	if wait := at.Sub(s.Now()); wait < -lateness || wait > social.MaxJobDelay {
-		return social.Job{}, social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
+		return n, social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
 	}
 	n, err := s.Posts.Check(ctx, who, n, at)
 	if err != nil && !errors.Is(err, social.ErrReview) {
-		return social.Job{}, err
+		return n, err
 	}
 	if n.To != nil && s.Upgrading() { // it would ignore To, and deliver to those whom the text mentions
-		return social.Job{}, social.ErrUpgrading
+		return n, social.ErrUpgrading
 	}
-	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, n, n.Media...)
+	return n, nil
 }
 
 // Publish does a job of Schedule.
@@ -81,12 +95,12 @@ func (s *Service) Publish(ctx context.Context, who social.Identity, job social.L
 }
 
 // StartExport has the account of who, which ref must name, exported to a file. If an export waits
-// already, it returns that.
-func (s *Service) StartExport(ctx context.Context, who social.Identity, ref string) (social.Job, error) {
+// already, or was started with the same Idempotency-Key once, it returns that.
+func (s *Service) StartExport(ctx context.Context, who social.Identity, ref, once string) (social.Job, error) {
 	if err := s.Takeout.Check(ctx, who, ref, ""); err != nil {
 		return social.Job{}, err
 	}
-	return s.order(ctx, who, social.NewJob{Queue: social.ExportsQueue, Key: "export"}, struct{}{})
+	return s.order(ctx, who, social.NewJob{Queue: social.ExportsQueue, Key: "export", Once: once}, struct{}{})
 }
 
 // exported is the result of a job that exports an account. Nothing keeps the file, so it goes
@@ -132,7 +146,7 @@ func (s *Service) OpenExport(ctx context.Context, who social.Identity, ref, job 
 	case j.Queue != social.ExportsQueue:
 		return nil, "", social.Errorf(social.NotFound, "you have no export %.40q", job)
 	case j.State != social.JobDone:
-		return nil, "", social.Errorf(social.Conflict, "the export is not done; GET /v1/jobs/%s says how it stands", j.ID)
+		return nil, "", social.Errorf(social.Conflict, "the export is not done; GET /v1/jobs/%s shows its state", j.ID)
 	}
 	var done exported
 	if err := json.Unmarshal(j.Result, &done); err != nil {
@@ -161,16 +175,16 @@ type upload struct {
 }
 
 // StartImport keeps what r has, which the caller bounds, and has it imported as
-// takeout.Service.Import does.
-func (s *Service) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Job, error) {
-	if err := s.Takeout.Check(ctx, who, ref, kind); err != nil {
+// takeout.Service.Import does. If an import was started with the same Idempotency-Key once, it returns that.
+func (s *Service) StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error) {
+	if err := cmp.Or(s.Takeout.Check(ctx, who, ref, kind), schema.CheckKey(once)); err != nil {
 		return social.Job{}, err
 	}
 	f, err := s.Files.Create(ctx, who.User, r, math.MaxInt64)
 	if err != nil {
 		return social.Job{}, err
 	}
-	return s.order(ctx, who, social.NewJob{Queue: social.ImportsQueue}, upload{f.ID, f.Size, kind}, f.ID)
+	return s.order(ctx, who, social.NewJob{Queue: social.ImportsQueue, Once: once}, upload{f.ID, f.Size, kind}, f.ID)
 }
 
 // Import does a job of StartImport.

@@ -127,9 +127,14 @@ const FieldObjectTags uint8 = 1
 
 // The fields of a job row.
 const (
-	FieldStanding uint8 = 1 // a single register, so that a state is never combined with the time of another
-	FieldResult   uint8 = 2
+	FieldJobStatus uint8 = 1 // a single register, so that a state is never combined with the time of another
+	FieldResult    uint8 = 2
+	FieldJobErrors uint8 = 3
+	FieldJobOrigin uint8 = 4 // of a job whose id is derived from an Idempotency-Key
 )
+
+// FieldPaused is set on the row of a queue whose workers get no jobs.
+const FieldPaused uint8 = 1
 
 // FieldUntil says, on the place of a leased job, until when it is leased.
 const FieldUntil uint8 = 1
@@ -173,7 +178,8 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags"},
 	FamilyObject:   {FieldObjectTags: "tags"},
-	FamilyJob:      {FieldStanding: "standing", FieldResult: "result"},
+	FamilyQueue:    {FieldPaused: "paused"},
+	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobOrigin: "origin"},
 	FamilyJobPlace: {FieldUntil: "leased until"},
 	FamilySchedule: {FieldPlanned: "planned up to"},
 }

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
@@ -16,7 +17,9 @@ import (
 // Versions of the records of jobs.
 const (
 	jobVersion      = 1
-	standingVersion = 1
+	statusVersion   = 1
+	errorsVersion   = 1
+	originVersion   = 1
 	scheduleVersion = 1
 )
 
@@ -32,8 +35,8 @@ func JobKey(user, queue, key string) store.Key {
 	return pair(FamilyJobKey, user, queue+separator+base64.RawURLEncoding.EncodeToString(sum[:16]))
 }
 
-// JobPlace is where a job stands in its queue. Its row exists while the job is there, so of
-// several that take the job from one place only the first succeeds.
+// JobPlace is the position of a job in its queue. Its row exists while the job is there, so of
+// several writes that move the job from one place only the first succeeds.
 type JobPlace struct {
 	State    social.JobState
 	Priority int       // of a waiting job
@@ -147,21 +150,28 @@ type JobRecord struct {
 	Priority    int
 	MaxAttempts int
 	Key         string
-	JobStanding
+	CreatedAt   time.Time
+	// Once is the idempotency row of the key from which ID is derived, or zero.
+	Once store.Key
+	JobStatus
+	Errors []social.JobError
 	Result []byte // JSON, nil for none
+
+	// Duplicates are the places in which the job was added, if several nodes added it.
+	Duplicates []JobPlace
 }
 
-// JobStanding is what changes of a job. While a worker has the job, it is that from before.
-type JobStanding struct {
+// JobStatus is the part of a job that changes. A lease leaves it as it is.
+type JobStatus struct {
 	State    social.JobState // never JobLeased
 	Attempts int
 	At       time.Time // when it is due, or ended; to the millisecond
 	Error    string
-	Lease    string // under which the last attempt was made
+	Lease    string // under which the last attempt was made; empty before the first
 	Keyed    bool   // the row of its JobKey is there for this job
 }
 
-// Place returns where the job stands unless a worker has it.
+// Place returns the job's place, unless a worker has it.
 func (j JobRecord) Place() JobPlace {
 	p := JobPlace{State: j.State, At: j.At, Job: j.ID}
 	if j.State == social.JobWaiting {
@@ -180,7 +190,7 @@ type jobRecord struct {
 	Key         string
 }
 
-type standingRecord struct {
+type statusRecord struct {
 	_        struct{} `cbor:",toarray"`
 	Version  uint8
 	State    string
@@ -191,26 +201,59 @@ type standingRecord struct {
 	Keyed    bool
 }
 
-// NewJob returns the mutation that makes the row of a job.
+type errorsRecord struct {
+	_       struct{} `cbor:",toarray"`
+	Version uint8
+	Errors  []errorRecord
+}
+
+type errorRecord struct {
+	_       struct{} `cbor:",toarray"`
+	Attempt int
+	At      int64 // Unix milliseconds
+	Error   string
+}
+
+// originRecord has what an id that is derived from an Idempotency-Key does not tell.
+type originRecord struct {
+	_       struct{} `cbor:",toarray"`
+	Version uint8
+	Created int64  // Unix milliseconds
+	Once    string // the Sort of the idempotency row
+}
+
+// NewJob returns the mutation that makes the row of a job. The write fails with store.ErrExists
+// if a job has the id.
 func NewJob(user string, j JobRecord) store.Mutation {
-	return store.Mutation{Key: Job(user, j.ID), Op: store.Put, Fields: j.fields(), Value: encode(jobRecord{
+	fields := j.fields()
+	if j.Once != (store.Key{}) {
+		fields = append(fields, store.FieldValue{ID: FieldJobOrigin, Value: encode(originRecord{
+			Version: originVersion, Created: j.CreatedAt.UnixMilli(), Once: j.Once.Sort,
+		})})
+	}
+	return store.Mutation{Key: Job(user, j.ID), Op: store.Put, If: store.IfAbsent, Fields: fields, Value: encode(jobRecord{
 		Version: jobVersion, Queue: j.Queue, Payload: j.Payload, Priority: j.Priority, MaxAttempts: j.MaxAttempts, Key: j.Key,
 	})}
 }
 
-// ChangedJob returns the mutation that records the standing and the result of a job. The write
-// fails if the job is gone.
-func ChangedJob(user string, j JobRecord) store.Mutation {
-	return store.Mutation{Key: Job(user, j.ID), Op: store.Update, If: store.IfExists, Fields: j.fields()}
-}
+// ChangedJob returns the mutation that records the status, the errors and the result of a job.
+// The write fails if the job is gone.
+func ChangedJob(user string, j JobRecord) store.Mutation { return Set(Job(user, j.ID), j.fields()...) }
 
 func (j JobRecord) fields() []store.FieldValue {
-	fields := []store.FieldValue{{ID: FieldStanding, Value: encode(standingRecord{
-		Version: standingVersion, State: placeStates[j.State], Attempts: j.Attempts, At: j.At.UnixMilli(),
+	fields := []store.FieldValue{{ID: FieldJobStatus, Value: encode(statusRecord{
+		Version: statusVersion, State: placeStates[j.State], Attempts: j.Attempts, At: j.At.UnixMilli(),
 		Error: j.Error, Lease: j.Lease, Keyed: j.Keyed,
 	})}}
 	if j.Result != nil {
 		fields = append(fields, store.FieldValue{ID: FieldResult, Value: j.Result})
+	}
+	if len(j.Errors) > 0 {
+		record := errorsRecord{Version: errorsVersion}
+		for _, e := range j.Errors {
+			record.Errors = append(record.Errors, errorRecord{Attempt: e.Attempt, At: e.At.UnixMilli(), Error: e.Error})
+		}
+		fields = append(fields, store.FieldValue{ID: FieldJobErrors, Value: encode(record)})
 	}
 	return fields
 }
@@ -225,27 +268,79 @@ func DecodeJob(id string, row crdt.Row) (JobRecord, error) {
 	if err := decode(value, &rec, &rec.Version, jobVersion); err != nil {
 		return JobRecord{}, fmt.Errorf("job %s: %w", id, err)
 	}
-	f, _ := row.Field(FieldStanding)
-	var s standingRecord
-	if err := decode(f.Value, &s, &s.Version, standingVersion); err != nil {
-		return JobRecord{}, fmt.Errorf("standing of job %s: %w", id, err)
-	}
 	j := JobRecord{
-		ID: id, Queue: rec.Queue, Payload: rec.Payload, Priority: rec.Priority, MaxAttempts: rec.MaxAttempts, Key: rec.Key,
-		JobStanding: JobStanding{Attempts: s.Attempts, At: time.UnixMilli(s.At).UTC(), Error: s.Error, Lease: s.Lease, Keyed: s.Keyed},
+		ID: id, Queue: rec.Queue, Payload: rec.Payload, Priority: rec.Priority, MaxAttempts: rec.MaxAttempts, Key: rec.Key, CreatedAt: social.TimeOf(id),
 	}
-	for state, letter := range placeStates {
-		if letter == s.State && state != social.JobLeased {
-			j.State = state
-		}
-	}
-	if j.State == "" {
-		return JobRecord{}, fmt.Errorf("%w: job %s in state %.8q", ErrMalformed, id, s.State)
+	if err := cmp.Or(j.readStatus(row), j.readOrigin(row), j.readErrors(row)); err != nil {
+		return JobRecord{}, fmt.Errorf("job %s: %w", id, err)
 	}
 	if f, ok := row.Field(FieldResult); ok && j.State == social.JobDone {
 		j.Result = f.Value
 	}
 	return j, nil
+}
+
+// readStatus reads the status of a job. Nodes that added the same job without knowing of each
+// other have left one each. The latest wins, but those that follow an attempt come first: a
+// repeated request must not revive a job that has ended.
+func (j *JobRecord) readStatus(row crdt.Row) (err error) {
+	attempted := crdt.Row{Births: row.Births}
+	for _, f := range row.Fields {
+		if f.ID != FieldJobStatus || len(row.Births) == 1 {
+			continue
+		}
+		if j.JobStatus, err = decodeStatus(f.Value); err != nil {
+			return err
+		}
+		if j.Lease == "" {
+			j.Duplicates = append(j.Duplicates, j.Place())
+		} else {
+			attempted.Fields = append(attempted.Fields, f)
+		}
+	}
+	status, ok := attempted.Field(FieldJobStatus)
+	if !ok {
+		status, _ = row.Field(FieldJobStatus)
+	}
+	j.JobStatus, err = decodeStatus(status.Value)
+	return err
+}
+
+func decodeStatus(value []byte) (JobStatus, error) {
+	var s statusRecord
+	if err := decode(value, &s, &s.Version, statusVersion); err != nil {
+		return JobStatus{}, err
+	}
+	for state, letter := range placeStates {
+		if letter == s.State && state != social.JobLeased {
+			return JobStatus{State: state, Attempts: s.Attempts, At: time.UnixMilli(s.At).UTC(), Error: s.Error, Lease: s.Lease, Keyed: s.Keyed}, nil
+		}
+	}
+	return JobStatus{}, fmt.Errorf("%w: state %.8q", ErrMalformed, s.State)
+}
+
+func (j *JobRecord) readOrigin(row crdt.Row) error {
+	f, ok := row.Field(FieldJobOrigin)
+	if !ok {
+		return nil
+	}
+	var rec originRecord
+	err := decode(f.Value, &rec, &rec.Version, originVersion)
+	j.CreatedAt, j.Once = time.UnixMilli(rec.Created).UTC(), keyOf(FamilyIdempotency, rec.Once)
+	return err
+}
+
+func (j *JobRecord) readErrors(row crdt.Row) error {
+	f, ok := row.Field(FieldJobErrors)
+	if !ok {
+		return nil
+	}
+	var rec errorsRecord
+	err := decode(f.Value, &rec, &rec.Version, errorsVersion)
+	for _, e := range rec.Errors {
+		j.Errors = append(j.Errors, social.JobError{Attempt: e.Attempt, At: time.UnixMilli(e.At).UTC(), Error: e.Error})
+	}
+	return err
 }
 
 // LeaseUntil returns the field that says on the place of a leased job until when it is.

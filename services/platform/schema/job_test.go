@@ -54,11 +54,11 @@ func TestWaitingJobsLieInTheOrderInWhichTheyAreLeased(t *testing.T) {
 }
 
 func FuzzDecodeJob(f *testing.F) {
-	j := schema.JobRecord{ID: social.NewID(7, at), Queue: "q", Payload: []byte("1"), JobStanding: schema.JobStanding{State: social.JobDone, At: at}, Result: []byte("2")}
+	j := schema.JobRecord{ID: social.NewID(7, at), Queue: "q", Payload: []byte("1"), JobStatus: schema.JobStatus{State: social.JobDone, At: at}, Result: []byte("2")}
 	m := schema.NewJob(j.ID, j)
 	f.Add(m.Value, m.Fields[0].Value)
-	f.Fuzz(func(t *testing.T, value, standing []byte) {
-		got, err := schema.DecodeJob(j.ID, withField(value, schema.FieldStanding, standing))
+	f.Fuzz(func(t *testing.T, value, status []byte) {
+		got, err := schema.DecodeJob(j.ID, withField(value, schema.FieldJobStatus, status))
 		if refused(t, err) {
 			return
 		}

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -106,8 +107,8 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// row returns the key of the idempotency row. Posts have no scope.
-func (o Once) row() store.Key {
+// Row returns the key of the idempotency row. Posts have no scope.
+func (o Once) Row() store.Key {
 	if o.Scope != "" {
 		return Idempotency(o.User, o.Scope+"\x00"+o.Key)
 	}
@@ -119,10 +120,10 @@ func (o Once) row() store.Key {
 // failed. If no majority can be reached, an ordinary read decides.
 func (o Once) find(ctx context.Context) (id string, read context.Context, known bool, err error) {
 	read = Majority(ctx)
-	row, err := o.Rows.Get(read, o.row())
+	row, err := o.Rows.Get(read, o.Row())
 	if errors.Is(err, store.ErrUnavailable) {
 		read = ctx
-		row, err = o.Rows.Get(read, o.row())
+		row, err = o.Rows.Get(read, o.Row())
 	}
 	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrUnavailable) {
 		return "", read, false, nil
@@ -134,9 +135,9 @@ func (o Once) find(ctx context.Context) (id string, read context.Context, known 
 	return string(last.Value), read, true, nil
 }
 
-// remember implements Remember. The time in the id says when the key may be forgotten.
+// remember implements Remember.
 func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
-	row := o.row()
+	row := o.Row()
 	w.Serial = true
 	w.Mutations = append(w.Mutations, store.Mutation{Key: row, Op: store.Put, If: store.IfAbsent, Value: []byte(id)})
 	if rand.N(sweepOdds) != 0 {
@@ -151,11 +152,20 @@ func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
 		return fmt.Errorf("read idempotency keys: %w", err)
 	}
 	for _, e := range near {
-		if last, ok := e.Row.Last(); ok && o.Now().Sub(social.TimeOf(string(last.Value))) > keyLife {
+		if last, ok := e.Row.Last(); ok && o.Now().Sub(usedAt(last)) > keyLife {
 			w.Mutations = append(w.Mutations, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 	}
 	return nil
+}
+
+// usedAt returns when a key was used: the time in the id that it names or, if the id has none,
+// that of the write.
+func usedAt(key crdt.Birth) time.Time {
+	if at := social.TimeOf(string(key.Value)); at.Unix() > 0 {
+		return at
+	}
+	return key.Time.Time()
 }
 
 // renew turns a repeated request into a write like the first one: it waits for as many
@@ -164,7 +174,7 @@ func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
 // latest one names that.
 func (o Once) renew(ctx context.Context) error {
 	_, err := o.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
-		Key: o.row(), Op: store.Update, If: store.IfExists,
+		Key: o.Row(), Op: store.Update, If: store.IfExists,
 		Fields: []store.FieldValue{{ID: FieldRepeated, Value: []byte{1}}},
 	}}})
 	if errors.Is(err, store.ErrNotFound) {

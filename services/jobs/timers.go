@@ -7,8 +7,9 @@ import (
 	"grapevine/store"
 )
 
-// agenda says when rows are due: leases that run out, and schedules. Broker.mu guards it.
-type agenda struct {
+// timers is a heap of rows by the time when they are due, such as leases and schedules.
+// Broker.mu guards it.
+type timers struct {
 	entries entries
 	known   map[store.Key]*entry
 }
@@ -19,29 +20,29 @@ type entry struct {
 	i   int // in the heap
 }
 
-func newAgenda() agenda { return agenda{known: map[store.Key]*entry{}} }
+func newTimers() timers { return timers{known: map[store.Key]*entry{}} }
 
 // set enters a row, or its new time. It reports whether the row is new.
-func (a *agenda) set(row store.Key, at time.Time) bool {
-	if e := a.known[row]; e != nil {
+func (t *timers) set(row store.Key, at time.Time) bool {
+	if e := t.known[row]; e != nil {
 		e.at = at
-		heap.Fix(&a.entries, e.i)
+		heap.Fix(&t.entries, e.i)
 		return false
 	}
 	e := &entry{row: row, at: at}
-	a.known[row] = e
-	heap.Push(&a.entries, e)
+	t.known[row] = e
+	heap.Push(&t.entries, e)
 	return true
 }
 
-// remove strikes a row out, and reports whether it was there.
-func (a *agenda) remove(row store.Key) bool {
-	e := a.known[row]
+// remove removes a row, and reports whether it was there.
+func (t *timers) remove(row store.Key) bool {
+	e := t.known[row]
 	if e == nil {
 		return false
 	}
-	delete(a.known, row)
-	heap.Remove(&a.entries, e.i)
+	delete(t.known, row)
+	heap.Remove(&t.entries, e.i)
 	return true
 }
 

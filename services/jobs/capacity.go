@@ -11,11 +11,11 @@ import (
 	"grapevine/store"
 )
 
-// rooms bounds the jobs that wait in a queue. Counting takes as long as there are jobs, so each
-// node counts a queue once and lets in a part of what is free before it counts again.
-type rooms struct {
+// capacity bounds the jobs that wait in a queue. Counting takes as long as there are jobs, so each
+// node counts a queue once and admits a part of the free room before it counts again.
+type capacity struct {
 	mu    sync.Mutex
-	known map[store.Key]room // at most maxRooms
+	known map[store.Key]room // at most maxCounted
 }
 
 type room struct {
@@ -24,7 +24,7 @@ type room struct {
 }
 
 const (
-	maxRooms = 10_000
+	maxCounted = 10_000
 	// recount is the time between two counts of a full queue.
 	recount = 10 * time.Second
 	// roomShare is the part of the free room, as a divisor, that a node uses before it counts
@@ -32,13 +32,13 @@ const (
 	roomShare = 4
 )
 
-// take takes the room for one job, or fails with social.Overloaded.
-func (r *rooms) take(ctx context.Context, cfg Config, user, queue string) error {
+// take takes the room for some jobs, or fails with social.Overloaded.
+func (r *capacity) take(ctx context.Context, cfg Config, user, queue string, jobs int) error {
 	key, now := schema.Queue(user, queue), cfg.Now()
 	r.mu.Lock()
 	at := r.known[key]
 	if at.free > 0 {
-		at.free--
+		at.free -= jobs
 		r.known[key] = at
 		r.mu.Unlock()
 		return nil
@@ -49,16 +49,17 @@ func (r *rooms) take(ctx context.Context, cfg Config, user, queue string) error 
 		if err != nil {
 			return fmt.Errorf("count the jobs in %s: %w", queue, err)
 		}
-		if at = (room{free: (social.MaxWaitingJobs - n) / roomShare}); at.free == 0 {
+		free := (social.MaxWaitingJobs - n) / roomShare
+		if at = (room{free: free - jobs}); free == 0 {
 			at.full = now
 		}
 		r.mu.Lock()
-		if r.known == nil || len(r.known) >= maxRooms {
+		if r.known == nil || len(r.known) >= maxCounted {
 			r.known = map[store.Key]room{}
 		}
 		r.known[key] = at
 		r.mu.Unlock()
-		if at.free > 0 {
+		if free > 0 {
 			return nil
 		}
 	}

@@ -17,30 +17,30 @@ const (
 	grace = 250 * time.Millisecond
 	// repeat is the pause before another attempt at what is due.
 	repeat = 2 * time.Second
-	// maxErrands bounds the rows of agendas that are seen to at once.
-	maxErrands = 64
-	// settling is how long a queue may be unknown that has jobs: until then, its row may not have
-	// reached this node.
-	settling = time.Minute
+	// maxTasks bounds the rows of timers that are handled at once.
+	maxTasks = 64
+	// orphanWait is how long jobs may lack the row of their queue, which may not have reached
+	// this node yet.
+	orphanWait = time.Minute
 )
 
-// startDue starts to do what is due of an agenda, and returns the time until more is. The caller
-// holds b.mu.
-func (b *Broker) startDue(ctx context.Context, a *agenda, now time.Time, do func(context.Context, store.Key) error) time.Duration {
-	for len(a.entries) > 0 && b.errands < maxErrands {
+// startDue starts a task for each row that is due, and returns the time until the next one is.
+// The caller holds b.mu.
+func (b *Broker) startDue(ctx context.Context, a *timers, now time.Time, do func(context.Context, store.Key) error) time.Duration {
+	for len(a.entries) > 0 && b.tasks < maxTasks {
 		first := a.entries[0]
 		if left := first.at.Sub(now); left > 0 {
 			return left
 		}
 		row := first.row
 		a.set(row, now.Add(repeat)) // should it fail
-		b.errands++
+		b.tasks++
 		b.work.Go(func() { b.run(ctx, row, do) })
 	}
 	return logtail.Beat
 }
 
-// run sees to a row that is due, and has it read again.
+// run handles a row that is due, and has it read again.
 func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context, store.Key) error) {
 	err := do(ctx, row)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrExists) {
@@ -48,20 +48,22 @@ func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.errands--
+	b.tasks--
 	switch {
 	case err != nil:
 	case row.Family == schema.FamilyQueue:
-		b.doors.remove(row)
+		b.unverified.remove(row)
+	case row.Family == schema.FamilyJob:
+		b.duplicates.remove(row)
 	default:
-		b.doubts = append(b.doubts, row)
+		b.recheck = append(b.recheck, row)
 	}
-	b.nudge()
+	b.wakeLoop()
 }
 
-// takeBack ends a lease that has run out: its job is due at once or, after its last attempt,
+// expire ends a lease that has run out: its job is due at once or, after its last attempt,
 // dead.
-func (b *Broker) takeBack(ctx context.Context, place store.Key) error {
+func (b *Broker) expire(ctx context.Context, place store.Key) error {
 	user, queue, p, _ := schema.SplitPlace(place)
 	rows, err := b.cfg.Rows.GetMany(ctx, []store.Key{place, schema.Job(user, p.Job)})
 	if err != nil || !rows[0].Exists() {
@@ -93,9 +95,9 @@ func (b *Broker) takeBack(ctx context.Context, place store.Key) error {
 	return err
 }
 
-// seeTo removes what lies in a queue that is gone: it came late, from a node that did not know of
-// the end. Fan-out removes what was there before.
-func (b *Broker) seeTo(ctx context.Context, queue store.Key) error {
+// removeOrphans removes the rows of a deleted queue that came late, from a node that did not know
+// of the deletion. Fan-out removes those that were there before.
+func (b *Broker) removeOrphans(ctx context.Context, queue store.Key) error {
 	user, _, _ := schema.Split(queue)
 	for _, family := range schema.Under(schema.FamilyQueue) {
 		for {

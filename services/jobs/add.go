@@ -1,0 +1,281 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// addTries bounds the attempts to add jobs while their queue, or other jobs with their keys,
+// come and go.
+const addTries = 8
+
+// Add puts a job into a queue of who, or returns the one that waits there with the same key,
+// or that an earlier request with the same Once made. It fails with Conflict if who has
+// social.MaxQueues others, and with Overloaded if the queue is full.
+func (s *Service) Add(ctx context.Context, who social.Identity, in social.NewJob) (social.Job, error) {
+	if err := checkOpen(who, in.Queue); err != nil {
+		return social.Job{}, err
+	}
+	return s.Order(ctx, who, in, nil)
+}
+
+// Order is Add for the cluster's own queues, too. The files, which are who's, stay for as long
+// as the job does.
+func (s *Service) Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error) {
+	if err := s.check(who, &in); err != nil {
+		return social.Job{}, err
+	}
+	return first(s.add(ctx, batch{who: who, once: s.once(who, in.Queue, in.Once), jobs: []social.NewJob{in}, files: files}))
+}
+
+// Ordered returns the job that an earlier call of Order with the same Once made, or NotFound.
+func (s *Service) Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error) {
+	return schema.Perform(ctx, s.once(who, queue, once), func(ctx context.Context, id string) (social.Job, error) {
+		return s.Get(ctx, who, id)
+	}, func(schema.Remember) (social.Job, error) {
+		return social.Job{}, social.Errorf(social.NotFound, "no job was made with the key")
+	})
+}
+
+// AddBatch is Add for up to social.MaxJobsAdded jobs, of which all are added or none. Queue and
+// once apply to all of them. The result has a job for each, in their order.
+func (s *Service) AddBatch(ctx context.Context, who social.Identity, queue, once string, jobs []social.NewJob) ([]social.Job, error) {
+	if err := checkOpen(who, queue); err != nil {
+		return nil, err
+	}
+	if len(jobs) < 1 || len(jobs) > social.MaxJobsAdded {
+		return nil, social.InvalidField("jobs", "must have 1 to %d jobs; send more in several requests", social.MaxJobsAdded)
+	}
+	if once != "" && s.cfg.Upgrading() { // an earlier release cannot tell the age of the key, and would forget it
+		return nil, social.ErrUpgrading
+	}
+	b := batch{who: who, once: s.once(who, queue, once), jobs: slices.Clone(jobs)}
+	b.once.Scope = "jobs"
+	for i := range b.jobs {
+		b.jobs[i].Queue = queue
+		if wrong, ok := errors.AsType[*social.Error](s.check(who, &b.jobs[i])); ok {
+			return nil, social.InvalidField(fmt.Sprintf("jobs[%d].%s", i, wrong.Field), "%s", wrong.Detail)
+		}
+	}
+	return s.add(ctx, b)
+}
+
+func first(jobs []social.Job, err error) (social.Job, error) {
+	if err != nil {
+		return social.Job{}, err
+	}
+	return jobs[0], nil
+}
+
+func (s *Service) once(who social.Identity, queue, key string) schema.Once {
+	once := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "job", Key: key}
+	if isOwn(queue) {
+		once.Scope = queue
+	}
+	return once
+}
+
+// batch is the jobs of one request, which are valid and for one queue.
+type batch struct {
+	who   social.Identity
+	once  schema.Once
+	jobs  []social.NewJob
+	files []string // that the job needs
+}
+
+// idSeparator joins the ids of a batch in the row of its Idempotency-Key.
+const idSeparator = ","
+
+// add adds a batch, unless its Idempotency-Key was used before.
+func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
+	return schema.Perform(ctx, b.once, func(ctx context.Context, ids string) (found []social.Job, _ error) {
+		for id := range strings.SplitSeq(ids, idSeparator) {
+			j, err := s.Get(ctx, b.who, id)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, j)
+		}
+		return found, nil
+	}, func(remember schema.Remember) ([]social.Job, error) {
+		if err := s.capacity.take(ctx, s.cfg, b.who.User, b.jobs[0].Queue, len(b.jobs)); err != nil {
+			return nil, err
+		}
+		return s.insert(ctx, b, remember)
+	})
+}
+
+// insert writes the jobs of a batch. It first assumes that none of them exists, and only looks
+// for them when that write has failed.
+func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember) ([]social.Job, error) {
+	user, queue := b.who.User, b.jobs[0].Queue
+	existing := make([]social.Job, len(b.jobs))
+	for range addTries {
+		records := s.records(b, s.now(ctx, b.who))
+		jobs, write, made := b.write(records, existing)
+		ids := make([]string, len(jobs))
+		for i, j := range jobs {
+			ids[i] = j.ID
+		}
+		err := remember(ctx, &write, strings.Join(ids, idSeparator))
+		if err == nil {
+			_, err = s.cfg.Rows.Write(ctx, write)
+		}
+		switch {
+		case err == nil:
+			s.events.WithLabelValues(added).Add(float64(made))
+			return jobs, nil
+		case errors.Is(err, store.ErrNotFound):
+			err = s.open(ctx, user, queue)
+		case errors.Is(err, store.ErrExists):
+			err = s.findExisting(ctx, b, records, existing)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("add jobs to %s: %w", queue, err)
+		}
+	}
+	return nil, social.Errorf(social.Overloaded, "the queue, or what the job needs, is changing; try again")
+}
+
+// records returns the jobs of a batch as they are stored. Their ids ascend.
+func (s *Service) records(b batch, now time.Time) []schema.JobRecord {
+	slot, _ := social.SlotOf(b.who.User)
+	// An earlier release reads the time of a job from its id, and so does the report on a held post.
+	derived := b.once.Key != "" && b.jobs[0].Queue != social.HeldQueue && !s.cfg.Upgrading()
+	records, ids := make([]schema.JobRecord, len(b.jobs)), make([]string, len(b.jobs))
+	for i := range ids {
+		ids[i] = social.OrderedID(slot, now)
+	}
+	slices.Sort(ids)
+	for i, in := range b.jobs {
+		records[i] = schema.JobRecord{
+			ID: ids[i], Queue: in.Queue, Payload: in.Payload, Priority: in.Priority, MaxAttempts: in.MaxAttempts, Key: in.Key, CreatedAt: dueAt(now, now),
+			JobStatus: schema.JobStatus{State: social.JobWaiting, At: dueAt(in.RunAt, now), Keyed: in.Key != ""},
+		}
+		if derived {
+			records[i].ID, records[i].Once = b.derivedID(slot, i), b.once.Row()
+		}
+	}
+	return records
+}
+
+// derivedID returns the id that every node gives to a job of a request with an Idempotency-Key.
+// Where other ids have a time, it has the job's position in the batch. Queue and priority count
+// because they decide the job's place, on which its duplicates must agree.
+func (b batch) derivedID(slot uint16, i int) string {
+	in := b.jobs[i]
+	of := []string{b.who.User, b.once.Scope, b.once.Key, in.Queue, strconv.Itoa(in.Priority)}
+	if in.Queue == social.PostsQueue {
+		// The id is the key of the post, which may be remembered for longer than that of the job.
+		of = append(of, strconv.FormatInt(in.RunAt.UnixMilli(), 10))
+	}
+	return social.DerivedID(slot, time.UnixMilli(int64(i)), of...)
+}
+
+// write returns the jobs of a batch, and the write that makes those that do not exist, with their
+// number. Jobs of the batch that share a key are one job.
+func (b batch) write(records []schema.JobRecord, existing []social.Job) (jobs []social.Job, w store.Write, made int) {
+	user := b.who.User
+	jobs = slices.Clone(existing)
+	w = store.Write{Serial: true, Mutations: []store.Mutation{present(user, records[0].Queue)}}
+	for i, j := range records {
+		if jobs[i].ID != "" {
+			continue
+		}
+		if same := slices.IndexFunc(records[:i], func(o schema.JobRecord) bool { return j.Keyed && o.Key == j.Key }); same >= 0 {
+			jobs[i] = jobs[same]
+			continue
+		}
+		jobs[i] = shown(j, time.Time{})
+		made++
+		w.Mutations = append(w.Mutations, schema.NewJob(user, j), store.Mutation{Key: j.Place().Key(user, j.Queue), Op: store.Put})
+		if j.Keyed {
+			w.Mutations = append(w.Mutations, claim(user, j))
+		}
+		for _, file := range b.files {
+			w.Mutations = append(w.Mutations, schema.HoldFile(file, user, j.ID))
+		}
+	}
+	return jobs, w, made
+}
+
+// findExisting notes the jobs that are in the way of new ones: they wait with the same key, or
+// have outlived the Idempotency-Key from which their id is derived. It fails with store.ErrExists
+// if a concurrent request has used that key.
+func (s *Service) findExisting(ctx context.Context, b batch, records []schema.JobRecord, existing []social.Job) error {
+	if b.once.Key != "" {
+		// The write that failed is part of the session, so this read sees what it met.
+		if _, err := s.cfg.Rows.Get(ctx, b.once.Row()); !errors.Is(err, store.ErrNotFound) {
+			return store.ErrExists
+		}
+	}
+	for i, j := range records {
+		var err error
+		if j.Keyed {
+			existing[i], err = s.withKey(ctx, b.who, j.Queue, j.Key)
+		}
+		if err == nil && existing[i].ID == "" && j.Once != (store.Key{}) {
+			existing[i], err = s.get(ctx, b.who, j.ID)
+		}
+		if err != nil && social.KindOf(err) != social.NotFound {
+			return err
+		}
+	}
+	return nil
+}
+
+// withKey returns the job that waits with a key, or the zero Job.
+func (s *Service) withKey(ctx context.Context, who social.Identity, queue, key string) (social.Job, error) {
+	majority := schema.Majority(ctx)
+	row, err := s.cfg.Rows.Get(majority, schema.JobKey(who.User, queue, key))
+	if errors.Is(err, store.ErrNotFound) {
+		return social.Job{}, nil
+	}
+	if err != nil {
+		return social.Job{}, fmt.Errorf("read the key of a job: %w", err)
+	}
+	last, _ := row.Last()
+	j, err := s.get(majority, who, string(last.Value))
+	if social.KindOf(err) == social.NotFound || err == nil && j.State != social.JobWaiting {
+		// A network split may have left the key of a job that has moved on.
+		_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
+			Key: schema.JobKey(who.User, queue, key), Op: store.Remove, Ends: []causal.Dot{last.Dot},
+		}}})
+		return social.Job{}, err
+	}
+	return j, err
+}
+
+// check validates a new job of who and fills in the defaults.
+func (s *Service) check(who social.Identity, in *social.NewJob) error {
+	if err := checkQueue(who, in.Queue); err != nil {
+		return err
+	}
+	if in.MaxAttempts == 0 {
+		in.MaxAttempts = social.UsualAttempts
+	}
+	if err := checkJSON("payload", in.Payload, social.MaxJobPayload); err != nil {
+		return err
+	}
+	switch {
+	case in.Priority < -social.MaxJobPriority || in.Priority > social.MaxJobPriority:
+		return social.InvalidField("priority", "must be -%d to %d", social.MaxJobPriority, social.MaxJobPriority)
+	case in.MaxAttempts < 1 || in.MaxAttempts > social.MaxJobAttempts:
+		return social.InvalidField("max_attempts", "must be 1 to %d", social.MaxJobAttempts)
+	case len(in.Key) > social.MaxJobKey:
+		return social.InvalidField("key", "must have at most %d bytes", social.MaxJobKey)
+	case in.RunAt.Sub(s.cfg.Now()) > social.MaxJobDelay:
+		return social.InvalidField("run_at", "must be within a year")
+	}
+	return nil
+}

@@ -1,0 +1,126 @@
+package jobs_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/services/jobs"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+func once(key string) func(*social.NewJob) { return func(j *social.NewJob) { j.Once = key } }
+
+func TestABatchIsAddedInOrderWithOneWriteOrNotAtAll(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		waiting := w.add("waiting", func(j *social.NewJob) { j.Key = "taken" })
+		time.Sleep(time.Millisecond)
+		batch := numbered(6)
+		batch[1].Key, batch[2].Key, batch[4].Key, batch[5].Priority = "taken", "twice", "twice", 101
+		_, err := w.service.AddBatch(t.Context(), w.who, "q", "", batch)
+		refusedFor(t, "jobs[5].priority", err)
+		_, err = w.service.AddBatch(t.Context(), w.who, "q", "", numbered(social.MaxJobsAdded+1))
+		refusedFor(t, "jobs", err)
+
+		batch[5].Priority = 0
+		_, before := w.rows.Counts()
+		added, err := w.service.AddBatch(t.Context(), w.who, "q", "", batch)
+		w.must(err)
+		if _, after := w.rows.Counts(); after != before+1 || len(added) != 6 || added[1].ID != waiting.ID || added[4].ID != added[2].ID {
+			t.Errorf("%d writes added %+v", after-before, added)
+		}
+		synctest.Wait()
+		w.gets("waiting", "0", "2", "3", "5")
+	})
+}
+
+func TestARepeatedBatchReturnsItsJobsAndAddsNone(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		first, err := w.service.AddBatch(t.Context(), w.who, "q", "k", numbered(3))
+		w.must(err)
+		w.finish(w.gets("0", "1", "2"))
+		again, err := w.service.AddBatch(t.Context(), w.who, "q", "k", numbered(3))
+		w.must(err)
+		for i, j := range again {
+			if j.ID != first[i].ID || j.State != social.JobDone || len(again) != 3 {
+				t.Errorf("job %s was repeated as %+v", first[i].ID, j)
+			}
+		}
+		w.gets()
+	})
+}
+
+func TestEveryNodeDerivesTheSameIDFromAnIdempotencyKey(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		made := w.add("one", once("k"))
+		if read, err := w.service.Get(t.Context(), w.who, made.ID); err != nil || !reflect.DeepEqual(read, made) || time.Since(made.CreatedAt) > time.Millisecond {
+			t.Errorf("job %+v is read as %+v, %v", made, read, err)
+		}
+		time.Sleep(time.Minute)
+		other := jobs.New(jobs.Config{Rows: servicetest.New(nil)})
+		if twin, err := other.Add(t.Context(), w.who, social.NewJob{Queue: "q", Payload: made.Payload, Once: "k"}); err != nil || twin.ID != made.ID {
+			t.Errorf("another node made %s, %v, want %s", twin.ID, err, made.ID)
+		}
+		if w.add("two", once("other")).ID == made.ID {
+			t.Error("two keys have one id")
+		}
+	})
+}
+
+func TestAnIdempotencyKeyLastsTwoDaysAndAsLongAsItsJob(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		const many = 400 // writes, of which some look for keys that have expired
+		for i := range many {
+			w.add("any", once(fmt.Sprint(i)))
+		}
+		if kept := len(w.rows.Keys(schema.FamilyIdempotency)); kept != many {
+			t.Errorf("%d of %d new keys are kept", kept, many)
+		}
+		first := w.add("first", once("k"))
+		key := schema.Once{User: w.who.User, Scope: "job", Key: "k"}.Row()
+		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{{Key: key, Op: store.Remove}}})
+		w.must(err)
+		if again := w.add("again", once("k")); !reflect.DeepEqual(again, first) {
+			t.Errorf("job %+v was replaced by %+v", first, again)
+		}
+	})
+}
+
+func TestAnIdempotencyKeyRemembersTheJobThatWaitedWithTheSameKey(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		keyed := func(j *social.NewJob) { j.Key = "k" }
+		first := w.add("first", keyed)
+		w.add("second", keyed, once("request"))
+		w.finish(w.gets("first"))
+		if again := w.add("second", keyed, once("request")); again.ID != first.ID {
+			t.Errorf("the repeated request made job %s beside %s", again.ID, first.ID)
+		}
+	})
+}
+
+func TestWhatAnEarlierReleaseWouldGetWrongWaitsForTheUpgrade(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		w.upgrading.Store(true)
+		if j := w.add("one", once("k")); !social.TimeOf(j.ID).Equal(j.CreatedAt) {
+			t.Errorf("an earlier release would show the time %s for %+v", social.TimeOf(j.ID), j)
+		}
+		refusedWith(t, social.Unavailable, w.service.Pause(t.Context(), w.who, "q"))
+		_, err := w.service.AddBatch(t.Context(), w.who, "q", "k", numbered(2))
+		refusedWith(t, social.Unavailable, err)
+		for cron, known := range map[string]bool{
+			"@daily": true, "*/5 1-3,22 L jan mon-fri": true, "0 0 0 ? * 5L 2030": true, "0 0 * * FRI#2": true,
+			"@midnight": false, "@every 1h": false, "0 0 * * FRI-MON": false, "0 0 LW * *": false, "0 0 * * monday": false, "TZ=UTC 0 0 * * *": false, "H * * * *": false,
+		} {
+			_, err := w.service.SetSchedule(t.Context(), w.who, social.JobSchedule{Queue: "q", Name: "s", Cron: cron, Payload: json.RawMessage("1")})
+			if known && err != nil || !known && social.KindOf(err) != social.Unavailable {
+				t.Errorf("%s: %v", cron, err)
+			}
+		}
+	})
+}
