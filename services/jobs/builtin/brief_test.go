@@ -1,0 +1,18 @@
+package builtin
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"grapevine/services/social"
+)
+
+func TestTheResultOfAnImportLosesItsLastDetailsToFitIntoAJob(t *testing.T) {
+	t.Parallel()
+	done := brief(social.Imported{Skipped: slices.Repeat([]social.Skip{{Count: 9, Detail: strings.Repeat("x", 4000)}}, 6)})
+	encoded, err := social.JSON(done)
+	if err != nil || len(encoded) > social.MaxJobResult || done.Skipped[2].Detail == "" || done.Skipped[5].Count != 9 {
+		t.Errorf("%d bytes are left, %v: %.100s", len(encoded), err, encoded)
+	}
+}
