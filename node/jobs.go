@@ -45,7 +45,8 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	stopping := func() bool { return n.stopping.Load() || n.draining.Load() }
 	others := &clocks{transport: n.deps.Transport, now: n.deps.Now, known: map[p2p.NodeID]*clock{}}
 	n.jobs = jobs.New(jobs.Config{
-		Rows: n.store, Nodes: (*brokers)(n), Stopping: stopping, Upgrading: n.upgrading, Now: n.deps.Now, Metrics: metrics,
+		Rows: n.store, Nodes: (*brokers)(n), TokenKey: n.deps.Secret.Key("worker tokens"),
+		Stopping: stopping, Upgrading: n.upgrading, Now: n.deps.Now, Metrics: metrics,
 		Ahead: func(ctx context.Context, slot store.Slot) time.Duration {
 			if owners := (*brokers)(n).Owners(slot); len(owners) > 0 {
 				return others.ahead(ctx, p2p.NodeID(owners[0]))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -227,4 +228,91 @@ func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
 			t.Errorf("%d requests were taken twice, want 8 by each owner", merged)
 		}
 	})
+}
+
+func TestAWorkerTokenWorksOnItsQueueAndNowhereElse(t *testing.T) {
+	t.Parallel()
+	simulate(t, 5, lan, func(s *simulation) {
+		ada := s.signUp(0, "ada")
+		newWorker := func(queue string) (worker *account, path string) {
+			var made social.WorkerToken
+			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/queues/"+queue+"/tokens", nil, &made)
+			worker = new(account)
+			worker.Session.Token = made.Token
+			return worker, "/v1/queues/" + queue + "/tokens/" + made.ID
+		}
+		lease := func(want, i int, who *account, queue string) (job social.LeasedJob) {
+			t.Helper()
+			var got struct{ Items []social.LeasedJob }
+			if s.expect(want, i, who, "POST", "/v1/queues/"+queue+"/lease", map[string]int{"wait": 4}, &got); len(got.Items) > 0 {
+				job = got.Items[0]
+			}
+			return job
+		}
+		add := func(queue string) {
+			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/queues/"+queue+"/jobs", map[string]int{"payload": 1}, nil)
+		}
+		worker, revoke := newWorker("a.b")
+		add("a.b")
+		add("other")
+		other := lease(http.StatusOK, 0, ada, "other")
+		lease(http.StatusForbidden, 1, worker, "other")
+		for i, verb := range []string{"snooze", "fail", "extend", "complete"} {
+			body := map[string]map[string]any{"snooze": {"seconds": 0}, "fail": {}, "extend": {"seconds": 1}, "complete": {}}[verb]
+			body["lease"] = other.Lease
+			s.expect(http.StatusNotFound, i, worker, "POST", "/v1/jobs/"+other.ID+"/"+verb, body, nil)
+			own := lease(http.StatusOK, i+1, worker, "a.b")
+			body["lease"] = own.Lease
+			s.expect(http.StatusOK, i, worker, "POST", "/v1/jobs/"+own.ID+"/"+verb, body, nil)
+		}
+		s.refusesElsewhere(worker)
+		forged := *worker
+		forged.Session.Token = strings.TrimSuffix(worker.Session.Token, "a.b") + "other"
+		lease(http.StatusUnauthorized, 1, &forged, "other")
+
+		// A worker that waits when its token is revoked gets nothing more.
+		var waiting sync.WaitGroup
+		waiting.Go(func() { lease(http.StatusUnauthorized, 3, worker, "a.b") })
+		time.Sleep(time.Second)
+		s.expect(http.StatusNoContent, 1, ada, "DELETE", revoke, nil, nil)
+		add("a.b")
+		waiting.Wait()
+		for i := range s.nodes {
+			lease(http.StatusUnauthorized, i, worker, "a.b")
+		}
+		if job := lease(http.StatusOK, 0, ada, "a.b"); job.Attempt != 1 {
+			t.Errorf("the job that the worker was refused is %+v", job)
+		}
+
+		worker, _ = newWorker("other")
+		s.expect(http.StatusNoContent, 0, ada, "DELETE", "/v1/queues/other", nil, nil)
+		s.converge()
+		lease(http.StatusUnauthorized, 2, worker, "other")
+	})
+}
+
+// refusesElsewhere checks that every route that reads a token refuses that of a worker, unless it is
+// declared to take it.
+func (s *simulation) refusesElsewhere(worker *account) {
+	var document struct {
+		Paths map[string]map[string]struct {
+			OperationID string
+			Security    []map[string][]string
+		}
+	}
+	s.expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &document)
+	var taking []string
+	for path, operations := range document.Paths {
+		for method, op := range operations {
+			switch schemes := fmt.Sprint(op.Security); {
+			case strings.Contains(schemes, "worker"):
+				taking = append(taking, op.OperationID)
+			case schemes != "[map[]]":
+				s.transfer(http.StatusUnauthorized, 0, worker, strings.ToUpper(method), regexp.MustCompile(`{.*?}`).ReplaceAllString(path, "a.b"), nil)
+			}
+		}
+	}
+	if slices.Sort(taking); !slices.Equal(taking, []string{"complete-job", "extend-job", "fail-job", "lease-jobs", "snooze-job"}) {
+		s.t.Errorf("worker tokens are taken by %v", taking)
+	}
 }

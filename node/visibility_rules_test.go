@@ -101,6 +101,7 @@ var rules = map[string]rule{
 	"list-queues": {skip: ownJobs}, "delete-queue": {skip: ownJobs}, "list-jobs": {skip: ownJobs}, "add-job": {skip: ownJobs}, "lease-jobs": {skip: ownJobs}, "get-job": {skip: ownJobs}, "delete-job": {skip: ownJobs},
 	"retry-job": {skip: ownJobs}, "complete-job": {skip: ownJobs}, "fail-job": {skip: ownJobs}, "extend-job": {skip: ownJobs}, "list-schedules": {skip: ownJobs}, "set-schedule": {skip: ownJobs}, "delete-schedule": {skip: ownJobs},
 	"add-jobs": {skip: ownJobs}, "snooze-job": {skip: ownJobs}, "pause-queue": {skip: ownJobs}, "resume-queue": {skip: ownJobs}, "retry-dead-jobs": {skip: ownJobs},
+	"create-worker-token": {skip: ownJobs}, "list-worker-tokens": {skip: ownJobs}, "revoke-worker-token": {skip: ownJobs},
 
 	"docs": {}, "openapi.json": {}, "healthz": {figures: true}, "readyz": {figures: true}, "metrics": {figures: true},
 	"explain": {id: "posts", queries: []string{"", ":{other}"}}, "locate": {queries: []string{"?key=grape"}}, "plan": {queries: []string{"?add=100"}, figures: true},

@@ -12,13 +12,14 @@ import (
 
 // jobVerbs show and manage the queues of one account.
 type jobVerbs struct {
-	Queues queuesVerb    `cmd:"" default:"withargs" help:"List the queues of the account, with the number of their jobs."`
-	List   listJobsVerb  `cmd:"" help:"List the jobs of a queue."`
-	Show   showJobVerb   `cmd:"" help:"Show a job with its payload, its errors and its result."`
-	Retry  retryJobVerb  `cmd:"" help:"Have a job done again, or now; or all dead jobs of a queue."`
-	Delete deleteJobVerb `cmd:"" help:"Delete a job."`
-	Pause  pauseVerb     `cmd:"" help:"Keep workers from getting the jobs of a queue."`
-	Resume resumeVerb    `cmd:"" help:"Let workers get the jobs of a paused queue again."`
+	Queues queuesVerb       `cmd:"" default:"withargs" help:"List the queues of the account, with the number of their jobs."`
+	List   listJobsVerb     `cmd:"" help:"List the jobs of a queue."`
+	Show   showJobVerb      `cmd:"" help:"Show a job with its payload, its errors and its result."`
+	Retry  retryJobVerb     `cmd:"" help:"Have a job done again, or now; or all dead jobs of a queue."`
+	Delete deleteJobVerb    `cmd:"" help:"Delete a job."`
+	Pause  pauseVerb        `cmd:"" help:"Keep workers from getting the jobs of a queue."`
+	Resume resumeVerb       `cmd:"" help:"Let workers get the jobs of a paused queue again."`
+	Tokens workerTokenVerbs `cmd:"" help:"List, create and revoke tokens that can only work on a queue."`
 }
 
 type queuesVerb struct {

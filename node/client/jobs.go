@@ -66,6 +66,12 @@ type NewSchedule struct {
 	Payload json.RawMessage `json:"payload" doc:"What the worker is to know: any JSON, up to 60,000 bytes."`
 }
 
+// NewWorkerToken is the body of POST /v1/queues/{queue}/tokens. Once is sent as its Idempotency-Key.
+type NewWorkerToken struct {
+	Description string `json:"description,omitempty" maxLength:"100" doc:"Tells you later who has the token."`
+	Once        string `json:"-"`
+}
+
 // AddJob puts a job into a queue of the client's account.
 func (c *Client) AddJob(ctx context.Context, queue string, in NewJob) (out social.Job, err error) {
 	return out, c.call(ctx, "POST", queuePath(queue)+"/jobs", in, &out, HeaderIdempotency, in.Once)
@@ -159,7 +165,7 @@ func (c *Client) ResumeQueue(ctx context.Context, queue string) error {
 	return c.call(ctx, "POST", queuePath(queue)+"/resume", nil, nil)
 }
 
-// DeleteQueue deletes a queue of the client's account, with its jobs and schedules.
+// DeleteQueue deletes a queue of the client's account, with its jobs, schedules and tokens.
 func (c *Client) DeleteQueue(ctx context.Context, queue string) error {
 	return c.call(ctx, "DELETE", queuePath(queue), nil, nil)
 }
@@ -177,6 +183,21 @@ func (c *Client) Schedules(ctx context.Context, queue string) (out social.Page[s
 // DeleteSchedule deletes a schedule of a queue.
 func (c *Client) DeleteSchedule(ctx context.Context, queue, name string) error {
 	return c.call(ctx, "DELETE", schedulePath(queue, name), nil, nil)
+}
+
+// CreateWorkerToken makes a token with which a client can Work on one queue, and do nothing else.
+func (c *Client) CreateWorkerToken(ctx context.Context, queue string, in NewWorkerToken) (out social.WorkerToken, err error) {
+	return out, c.call(ctx, "POST", queuePath(queue)+"/tokens", in, &out, HeaderIdempotency, in.Once)
+}
+
+// WorkerTokens lists the worker tokens of a queue, without their secrets.
+func (c *Client) WorkerTokens(ctx context.Context, queue string) (out social.Page[social.WorkerToken], err error) {
+	return out, c.call(ctx, "GET", queuePath(queue)+"/tokens", nil, &out)
+}
+
+// RevokeWorkerToken revokes a worker token of a queue, by its id.
+func (c *Client) RevokeWorkerToken(ctx context.Context, queue, id string) error {
+	return c.call(ctx, "DELETE", queuePath(queue)+"/tokens/"+url.PathEscape(id), nil, nil)
 }
 
 func schedulePath(queue, name string) string {

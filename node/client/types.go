@@ -70,6 +70,7 @@ type (
 	Job           = social.Job
 	JobError      = social.JobError
 	JobState      = social.JobState
+	WorkerToken   = social.WorkerToken
 	RetriedJobs   = social.RetriedJobs
 	LeasedJob     = social.LeasedJob
 	Queue         = social.Queue

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -19,6 +20,7 @@ const (
 	audience                  // as visitor, and the operator token is valid too
 	account                   // needs the token of an account
 	keeper                    // as account, and the operator token stands for social.Operators
+	worker                    // as account, and a worker token is valid for its queue
 	operator                  // needs the operator token
 	application               // as operator, and the key of an application is valid too
 )
@@ -60,6 +62,11 @@ func (x *exchange) authorize(need access) error {
 	token, err := x.Token()
 	switch {
 	case err != nil:
+	case strings.HasPrefix(token, social.WorkerTokenPrefix):
+		if need != worker {
+			return gateway.NewError(gateway.Unauthorized, "Authorization", "a worker token can only lease and end the jobs of its queue; send another token")
+		}
+		x.who, err = x.api.Jobs.Authenticate(x.r.Context(), token)
 	case need == keeper && x.IsOperator():
 		x.who = social.Identity{User: social.Operators}
 	case (need == audience || need == operator || need == application) && x.IsOperator():

@@ -111,6 +111,12 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"PauseQueue":    func() error { return got(c.PauseQueue(ctx, "thumbnails"), w.refs[1] == "paused") },
 		"ResumeQueue":   func() error { return got(c.ResumeQueue(ctx, "thumbnails"), w.refs[1] == "resumed") },
 		"RetryDeadJobs": func() error { n, err := c.RetryDeadJobs(ctx, "thumbnails"); return got(err, n == 4) },
+		"CreateWorkerToken": func() error {
+			made, err := c.CreateWorkerToken(ctx, "thumbnails", client.NewWorkerToken{Description: "farm", Once: "once"})
+			return got(err, made.Description == "farm" && made.Token == "once")
+		},
+		"WorkerTokens":      func() error { p, err := c.WorkerTokens(ctx, "thumbnails"); return got(err, p.Items[0].ID == postID) },
+		"RevokeWorkerToken": func() error { return got(c.RevokeWorkerToken(ctx, "thumbnails", postID), w.refs[1] == postID) },
 		"LeaseJobs": func() error {
 			jobs, err := c.LeaseJobs(ctx, "thumbnails", client.LeaseJobs{Wait: 1})
 			return got(err, jobs[0].Lease == "1.x" && jobs[0].MaxAttempts == 1 && jobs[0].LeasedUntil.Equal(madeAt.Add(time.Minute)))

@@ -139,6 +139,7 @@ func (a *api) routes() {
 	a.conversationRoutes()
 	a.webhookRoutes()
 	a.jobRoutes()
+	a.workerTokenRoutes()
 	a.queueRoutes()
 	a.keyRoutes()
 	a.searchRoutes()

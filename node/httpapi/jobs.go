@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -37,6 +38,12 @@ type Jobs interface {
 	Schedules(ctx context.Context, who social.Identity, queue string) ([]social.JobSchedule, error)
 	SetSchedule(ctx context.Context, who social.Identity, in social.JobSchedule) (social.JobSchedule, error)
 	DeleteSchedule(ctx context.Context, who social.Identity, queue, name string) error
+
+	// Authenticate returns the identity of a worker token.
+	Authenticate(ctx context.Context, token string) (social.Identity, error)
+	NewToken(ctx context.Context, who social.Identity, queue, description, once string) (social.WorkerToken, error)
+	Tokens(ctx context.Context, who social.Identity, queue string) ([]social.WorkerToken, error)
+	RevokeToken(ctx context.Context, who social.Identity, queue, id string) error
 }
 
 // QueueInput names a queue, in the path.
@@ -116,7 +123,7 @@ func (a *api) jobRoutes() {
 		}
 		return whole(a.Jobs.AddBatch(ctx, viewer(ctx), in.Queue, in.Once, jobs))
 	})
-	register(a, account, huma.Operation{
+	register(a, worker, huma.Operation{
 		OperationID: "lease-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}" + leaseEnd, Tags: tags,
 		Summary: "Get jobs to do, and wait for them",
 		Description: "Returns as soon as there is a job, and may return fewer than `max`. After `wait` seconds without one, `items` is empty: ask again. " +
@@ -131,7 +138,7 @@ func (a *api) jobRoutes() {
 		out.Body.Items = jobs
 		return out, err
 	})
-	register(a, account, huma.Operation{
+	register(a, worker, huma.Operation{
 		OperationID: "complete-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/complete", Tags: tags,
 		Summary:     "Say that a leased job is done",
 		Description: "409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
@@ -142,7 +149,7 @@ func (a *api) jobRoutes() {
 		j, err := a.Jobs.Complete(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Result)
 		return &jobReply{j}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, worker, huma.Operation{
 		OperationID: "fail-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/fail", Tags: tags,
 		Summary:     "Say that an attempt at a leased job failed",
 		Description: "The job is due again after a pause or, after its last attempt or with `no_retry`, dead. Its `errors` keep what went wrong. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
@@ -165,7 +172,7 @@ func (a *api) jobRoutes() {
 		j, err := a.Jobs.Fail(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Error, pause)
 		return &jobReply{j}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, worker, huma.Operation{
 		OperationID: "snooze-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/snooze", Tags: tags,
 		Summary:     "Put a leased job off, without using an attempt",
 		Description: "The job is due again after `seconds`. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
@@ -176,7 +183,7 @@ func (a *api) jobRoutes() {
 		j, err := a.Jobs.Snooze(ctx, viewer(ctx), in.ID, in.Body.Lease, lasting(in.Body.Seconds))
 		return &jobReply{j}, err
 	})
-	register(a, account, huma.Operation{
+	register(a, worker, huma.Operation{
 		OperationID: "extend-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/extend", Tags: tags,
 		Summary:     "Keep a leased job for longer",
 		Description: "The lease then ends `seconds` from now. 409 says that it has ended: the job went back to its queue.",
@@ -232,7 +239,7 @@ func (a *api) queueRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-queue", Method: http.MethodDelete, Path: queuesPath + "{queue}", Tags: tags,
-		Summary: "Delete one of your queues, with its jobs and schedules", DefaultStatus: http.StatusNoContent,
+		Summary: "Delete one of your queues, with its jobs, schedules and tokens", DefaultStatus: http.StatusNoContent,
 		Description: "The jobs of a large queue go within seconds.",
 	}, func(ctx context.Context, in *QueueInput) (*struct{}, error) {
 		return nil, a.Jobs.DeleteQueue(ctx, viewer(ctx), in.Queue)
@@ -289,6 +296,39 @@ func (a *api) queueRoutes() {
 		Description: "The jobs that it has made stay.",
 	}, func(ctx context.Context, in *ScheduleInput) (*struct{}, error) {
 		return nil, a.Jobs.DeleteSchedule(ctx, viewer(ctx), in.Queue, in.Name)
+	})
+}
+
+func (a *api) workerTokenRoutes() {
+	tags, path := []string{"jobs"}, queuesPath+"{queue}/tokens"
+	register(a, account, huma.Operation{
+		OperationID: "create-worker-token", Method: http.MethodPost, Path: path, Tags: tags,
+		Summary: "Create a token that can only work on a queue", DefaultStatus: http.StatusCreated,
+		Description: "It leases the jobs of this queue, and completes, fails, snoozes and extends them; every other route refuses it. " +
+			"It is shown in this reply alone, and is valid until you revoke it or delete the queue, whatever becomes of your log-ins. A queue has at most 100 (409).",
+	}, func(ctx context.Context, in *struct {
+		QueueInput
+		Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the token that the first one created. Keys are kept for at least two days."`
+		Body *client.NewWorkerToken
+	}) (*bodyReply[social.WorkerToken], error) {
+		body := cmp.Or(in.Body, &client.NewWorkerToken{})
+		return with(a.Jobs.NewToken(ctx, viewer(ctx), in.Queue, body.Description, in.Once))
+	})
+	register(a, account, huma.Operation{
+		OperationID: "list-worker-tokens", Method: http.MethodGet, Path: path, Tags: tags,
+		Summary: "List the worker tokens of a queue",
+	}, func(ctx context.Context, in *QueueInput) (*pageReply[social.WorkerToken], error) {
+		return whole(a.Jobs.Tokens(ctx, viewer(ctx), in.Queue))
+	})
+	register(a, account, huma.Operation{
+		OperationID: "revoke-worker-token", Method: http.MethodDelete, Path: path + "/{id}", Tags: tags,
+		Summary: "Revoke a worker token", DefaultStatus: http.StatusNoContent,
+		Description: "Jobs that its workers have return to the queue when their leases run out. 404 says that there is no such token, or no longer.",
+	}, func(ctx context.Context, in *struct {
+		QueueInput
+		ID string `path:"id" maxLength:"64" doc:"The id of a token of the queue."`
+	}) (*struct{}, error) {
+		return nil, a.Jobs.RevokeToken(ctx, viewer(ctx), in.Queue, in.ID)
 	})
 }
 

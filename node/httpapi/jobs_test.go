@@ -123,6 +123,22 @@ func (f fakeJobs) DeleteSchedule(ctx context.Context, who social.Identity, queue
 	return f.named(queue, name).write(ctx, who)
 }
 
+func (f fakeJobs) Authenticate(context.Context, string) (social.Identity, error) {
+	return social.Identity{}, social.Errorf(social.Unauthenticated, "no such token")
+}
+
+func (f fakeJobs) NewToken(ctx context.Context, who social.Identity, queue, description, once string) (social.WorkerToken, error) {
+	return social.WorkerToken{ID: postID, Queue: queue, Description: description, CreatedAt: madeAt, Token: once}, f.named(queue).write(ctx, who)
+}
+
+func (f fakeJobs) Tokens(ctx context.Context, who social.Identity, queue string) ([]social.WorkerToken, error) {
+	return []social.WorkerToken{{ID: postID, Queue: queue, CreatedAt: madeAt}}, f.named(queue).do(ctx, who, social.Cut{})
+}
+
+func (f fakeJobs) RevokeToken(ctx context.Context, who social.Identity, queue, id string) error {
+	return f.named(queue, id).write(ctx, who)
+}
+
 type fakeBackground struct{ *world }
 
 func (f fakeBackground) Schedule(ctx context.Context, who social.Identity, in social.NewPost, at time.Time) (social.Job, error) {

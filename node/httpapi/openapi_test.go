@@ -156,6 +156,7 @@ var bodies = map[string]any{
 	"add-job":                      client.NewJob{Payload: json.RawMessage(`{"a":1}`)},
 	"add-jobs":                     client.NewJobs{Jobs: []client.NewJob{{Payload: json.RawMessage("1")}}},
 	"snooze-job":                   client.SnoozeJob{Lease: "1.x", Seconds: 5},
+	"create-worker-token":          client.NewWorkerToken{Description: "farm"},
 	"lease-jobs":                   client.LeaseJobs{Max: 2},
 	"complete-job":                 client.CompleteJob{Lease: "1.x"},
 	"fail-job":                     client.FailJob{Lease: "1.x", Error: "no"},

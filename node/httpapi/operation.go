@@ -117,6 +117,7 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 		Schemas: schemas,
 		SecuritySchemes: map[string]*huma.SecurityScheme{
 			"account":     {Type: "http", Scheme: "bearer", Description: "The token of a log-in session."},
+			"worker":      {Type: "http", Scheme: "bearer", Description: "A token for one queue of jobs, from POST /v1/queues/{queue}/tokens."},
 			"operator":    {Type: "http", Scheme: "bearer", Description: "The operator token, printed by `grapevine token`."},
 			"application": {Type: "http", Scheme: "bearer", Description: "The key of an application, printed by `grapevine token --application NAME`."},
 		},
@@ -244,6 +245,8 @@ func describe(op *huma.Operation, need access) {
 		op.Security = []map[string][]string{{}, {"account": {}}, {"operator": {}}}
 	case account:
 		op.Security = []map[string][]string{{"account": {}}}
+	case worker:
+		op.Security = []map[string][]string{{"account": {}}, {"worker": {}}}
 	case keeper:
 		op.Security = []map[string][]string{{"account": {}}, {"operator": {}}}
 	case operator:

@@ -108,11 +108,13 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	return ann, bob, before
 }
 
-// keepJobs makes a queue of who, with a job and a schedule.
+// keepJobs makes a queue of who, with a job, a token and a schedule.
 func (w *world) keepJobs(who social.Identity) {
 	w.t.Helper()
 	kept, payload := jobs.New(jobs.Config{Rows: w.rows}), json.RawMessage("1")
 	_, err := kept.Add(w.t.Context(), who, social.NewJob{Queue: "thumbnails", Payload: payload, Key: "one"})
+	w.must(err)
+	_, err = kept.NewToken(w.t.Context(), who, "thumbnails", "", "")
 	w.must(err)
 	_, err = kept.SetSchedule(w.t.Context(), who, social.JobSchedule{Queue: "thumbnails", Name: "nightly", Cron: "@daily", Payload: payload})
 	w.must(err)

@@ -28,6 +28,8 @@ type Nodes interface {
 type Config struct {
 	Rows  store.Rows
 	Nodes Nodes
+	// TokenKey signs worker tokens. Without it none is valid.
+	TokenKey []byte
 	// Stopping reports whether this node is about to stop. Then nobody waits for jobs here any
 	// longer. Nil means never.
 	Stopping func() bool

@@ -76,9 +76,12 @@ func (s *Service) Lease(ctx context.Context, who social.Identity, queue string, 
 		if err != nil {
 			return nil, fmt.Errorf("lease jobs of %s: %w", queue, err)
 		}
-		if ctx.Err() != nil {
+		if err = ctx.Err(); err == nil && who.Queue != "" && wait > 0 {
+			err = s.checkToken(ctx, who) // it may have been revoked while the worker waited
+		}
+		if err != nil {
 			s.giveBack(context.WithoutCancel(ctx), who, reply.Jobs)
-			return nil, ctx.Err()
+			return nil, err
 		}
 		if len(reply.Jobs) > 0 || left <= maxPoll {
 			return s.given(ctx, reply)

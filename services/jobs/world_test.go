@@ -50,7 +50,7 @@ func inBubble(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, rows: servicetest.New(nil), nodes: map[string]*jobs.Broker{}}
 		w.who.User = social.NewID(4711, time.Now())
-		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, Now: w.now, Upgrading: w.upgrading.Load})
+		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, TokenKey: []byte("secret"), Now: w.now, Upgrading: w.upgrading.Load})
 		w.start("a")
 		w.lead("a")
 		test(t, w)

@@ -80,6 +80,9 @@ type WorkerToken struct {
 	Token       string    `json:"token,omitempty" doc:"Send it as Authorization: Bearer TOKEN. Only the reply that creates the token has it."`
 }
 
+// WorkerTokenPrefix begins every worker token, and no other token.
+const WorkerTokenPrefix = "worker."
+
 // JobSchedule puts a job into a queue at certain times.
 type JobSchedule struct {
 	Name    string          `json:"name"`

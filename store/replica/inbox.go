@@ -11,7 +11,7 @@ import (
 
 // Wire is the highest version of this package's protocols. A protocol name that does not
 // end in a number has version 1.
-const Wire = 3
+const Wire = 4
 
 // The protocol names of this package.
 const (

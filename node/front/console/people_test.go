@@ -731,6 +731,15 @@ func jobs(t *testing.T, s *stage) {
 	p.shows(".failures", "2 failed attempts")
 	p.click("#retry-dead")
 	p.shows("#say", "1 job will be done again")
+	p.click(".tabs a[href$='/tokens']")
+	p.click("#new-token")
+	p.fill("dialog input", "<b>render farm")
+	p.click("dialog [type=submit]")
+	p.shows("#worker-token", "worker.")
+	p.click("dialog [aria-label=Close]")
+	p.shows(".item", "<b>render farm")
+	p.click(".item button")
+	p.shows(".empty", "There are none")
 }
 
 func keys(t *testing.T, s *stage) {

@@ -77,11 +77,12 @@ const (
 	FamilyProfilePicture store.Family = 67
 
 	// Jobs.
-	FamilyQueue    store.Family = 70
-	FamilyJob      store.Family = 71
-	FamilyJobPlace store.Family = 72
-	FamilyJobKey   store.Family = 73
-	FamilySchedule store.Family = 74
+	FamilyQueue       store.Family = 70
+	FamilyJob         store.Family = 71
+	FamilyJobPlace    store.Family = 72
+	FamilyJobKey      store.Family = 73
+	FamilySchedule    store.Family = 74
+	FamilyWorkerToken store.Family = 98
 
 	// Moderation.
 	FamilyReport    store.Family = 80
@@ -241,11 +242,12 @@ var kinds = [256]Kind{
 
 	// Jobs. They change often, and nothing follows from it but what services/jobs does. A job goes
 	// with its place.
-	FamilyQueue:    {"queues", "user/queue", source, withQueue, leader, stays, indexed, 3},
-	FamilyJob:      {"jobs", "user/job", source, withAccount, nobody, stays, plain, 3},
-	FamilyJobPlace: {"places of jobs", "user/queue/place", source, withQueue, nobody, stays, plain, 3},
-	FamilyJobKey:   {"keys of waiting jobs", "user/queue/key", source, withQueue, nobody, stays, plain, 3},
-	FamilySchedule: {"schedules of jobs", "user/queue/schedule", source, withQueue, leader, stays, plain, 3},
+	FamilyQueue:       {"queues", "user/queue", source, withQueue, leader, stays, indexed, 3},
+	FamilyJob:         {"jobs", "user/job", source, withAccount, nobody, stays, plain, 3},
+	FamilyJobPlace:    {"places of jobs", "user/queue/place", source, withQueue, nobody, stays, plain, 3},
+	FamilyJobKey:      {"keys of waiting jobs", "user/queue/key", source, withQueue, nobody, stays, plain, 3},
+	FamilySchedule:    {"schedules of jobs", "user/queue/schedule", source, withQueue, leader, stays, plain, 3},
+	FamilyWorkerToken: {"worker tokens", "user/queue/token", source, withQueue, leader, stays, private, 4},
 }
 
 // Kind declares a kind of row: a line of the table.

@@ -406,3 +406,9 @@ func DecodeSchedule(k store.Key, row crdt.Row) (s social.JobSchedule, after time
 	after, err = decodeTime(f.Value)
 	return s, after, err
 }
+
+// WorkerToken is the key of a token for the workers of a user's queue. The value is a Document of
+// a social.WorkerToken without its secret.
+func WorkerToken(user, queue, id string) store.Key {
+	return pair(FamilyWorkerToken, user, queue+separator+id)
+}

@@ -1,11 +1,12 @@
 // The viewer's queues of jobs, and what became of them.
 
-import { again, ago, button, el, empty, many, morph, number, say, table } from './dom.js';
+import { again, ago, ask, button, dialog, el, empty, input, many, morph, number, say, table } from './dom.js';
 import { call, get, part } from './api.js';
 import { endless } from './feed.js';
 
 const states = [['waiting', 'Waiting'], ['leased', 'With a worker'], ['done', 'Done'], ['dead', 'Failed for good']];
 const into = (queue, state) => `#/jobs/${part(queue)}/${state}`;
+const isOwn = (queue) => queue.startsWith('grapevine.'); // the cluster works on these
 const pausedPill = (q) => q?.paused && el('span', { class: 'pill degraded' }, 'Paused');
 
 function overview(queues) {
@@ -56,13 +57,35 @@ async function retryDead(name) {
   again();
 }
 
-// title names a queue, with what can be done to all of it. The cluster's own queues cannot be paused.
+// title names a queue, with what can be done to all of it.
 async function title(name, state) {
   const q = (await get('/v1/queues')).items.find((other) => other.name === name);
   const toggle = async () => { await call('POST', `/v1/queues/${part(name)}/${q.paused ? 'resume' : 'pause'}`); again(); };
   return el('div', { class: 'row title' }, el('h1', { class: 'grow' }, name), pausedPill(q),
     state === 'dead' && q?.dead > 0 && button('Do all again', () => retryDead(name), { id: 'retry-dead' }),
-    q && !name.startsWith('grapevine.') && button(q.paused ? 'Resume' : 'Pause', toggle, { id: 'pause' }));
+    q && !isOwn(name) && button(q.paused ? 'Resume' : 'Pause', toggle, { id: 'pause' }));
+}
+
+const tabs = (name, current) => el('nav', { class: 'tabs', 'aria-label': 'Jobs' }, el('a', { href: '#/jobs' }, 'All queues'),
+  (isOwn(name) ? states : [...states, ['tokens', 'Worker tokens']]).map(([to, label]) => el('a', { href: into(name, to), 'aria-current': to === current ? 'page' : undefined }, label)));
+
+export async function tokens(name) {
+  const path = `/v1/queues/${part(name)}/tokens`;
+  const list = el('div');
+  const load = async () => {
+    const { items } = await get(path);
+    list.replaceChildren(items.length ? el('ul', { class: 'plain' }, items.map((t) => el('li', { class: 'item' },
+      el('div', { class: 'grow' }, el('div', { dir: 'auto' }, t.description ?? t.id), el('div', { class: 'dim' }, 'created ', time(t.created_at))),
+      button('Revoke', async () => { await call('DELETE', `${path}/${part(t.id)}`); await load(); })))) : empty('There are none.'));
+  };
+  const create = () => ask('Create a token', async (body) => {
+    const made = await call('POST', path, body);
+    await load();
+    dialog('The new token', el('p', {}, 'Copy it now: it is not shown again.'), el('pre', { id: 'worker-token', tabindex: 0 }, made.token));
+  }, input('Who gets it', 'description', { maxlength: 100 }));
+  const [head] = await Promise.all([title(name), load()]);
+  return { channels: [], node: el('div', {}, head, tabs(name, 'tokens'),
+    el('div', { class: 'row' }, el('p', { class: 'grow dim' }, 'A worker token can work on this queue, and do nothing else.'), button('Create a token', create, { id: 'new-token' })), list) };
 }
 
 export async function queue(name, state) {
@@ -87,6 +110,5 @@ export async function queue(name, state) {
     if (left.length) await fill();
   }
 
-  const tabs = el('nav', { class: 'tabs', 'aria-label': 'Jobs' }, el('a', { href: '#/jobs' }, 'All queues'), states.map(([to, label]) => el('a', { href: into(name, to), 'aria-current': to === state ? 'page' : undefined }, label)));
-  return { channels: [], node: el('div', {}, head, tabs, list, foot), refresh };
+  return { channels: [], node: el('div', {}, head, tabs(name, state), list, foot), refresh };
 }

@@ -28,6 +28,7 @@ const views = [
   [/^\/notifications$/, inbox.notifications, true], [/^\/channel\/(.+)$/, inbox.channel, true],
   [/^\/messages$/, messages.conversations, true], [/^\/messages\/(.+)$/, messages.conversation, true],
   [/^\/jobs$/, async () => (await import('./jobs.js')).queues(), true], [/^\/jobs\/([^/]+)\/(waiting|leased|done|dead)$/, async (name, state) => (await import('./jobs.js')).queue(name, state), true],
+  [/^\/jobs\/([^/]+)\/tokens$/, async (name) => (await import('./jobs.js')).tokens(name), true],
   [/^\/settings$/, async () => (await import('./settings.js')).settings(), true],
   [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'This node shows it only at the address of its --admin.') : (await import('./operator.js')).operator(view))],
 ];

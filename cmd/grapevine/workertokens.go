@@ -1,0 +1,92 @@
+package main
+
+import (
+	"net/http"
+
+	"grapevine/node/client"
+)
+
+// workerTokenVerbs manage the tokens that can only work on one queue.
+type workerTokenVerbs struct {
+	List   listWorkerTokensVerb  `cmd:"" default:"withargs" help:"List the worker tokens of a queue."`
+	Create createWorkerTokenVerb `cmd:"" help:"Create a token that can only work on a queue."`
+	Revoke revokeWorkerTokenVerb `cmd:"" help:"Revoke a worker token."`
+}
+
+type listWorkerTokensVerb struct {
+	inQueue `embed:""`
+}
+
+// Help implements kong.HelpProvider.
+func (listWorkerTokensVerb) Help() string {
+	return `The tokens themselves are shown only when they are created.
+
+  grapevine jobs tokens list thumbnails`
+}
+
+func (v *listWorkerTokensVerb) Run(c *console) error {
+	c, err := v.within(c)
+	if err != nil {
+		return err
+	}
+	page, err := c.client.WorkerTokens(c.ctx, v.Queue)
+	if err != nil {
+		return askedOf(c, err)
+	}
+	t := head("id", "created", "description")
+	for _, token := range page.Items {
+		t.add(token.ID, minute(token.CreatedAt), orDash(token.Description))
+	}
+	return c.show(page.Items, t)
+}
+
+type createWorkerTokenVerb struct {
+	inQueue     `embed:""`
+	Description string `placeholder:"TEXT" help:"Tells you later who has the token."`
+}
+
+// Help implements kong.HelpProvider.
+func (createWorkerTokenVerb) Help() string {
+	return `Prints the token. It leases the jobs of the queue and ends them, until it is revoked or the queue deleted.
+
+  grapevine jobs tokens create thumbnails --description "render farm"`
+}
+
+func (v *createWorkerTokenVerb) Run(c *console) error {
+	c, err := v.within(c)
+	if err != nil {
+		return err
+	}
+	made, err := c.client.CreateWorkerToken(c.ctx, v.Queue, client.NewWorkerToken{Description: v.Description})
+	if err != nil {
+		return askedOf(c, err)
+	}
+	return c.say(made, made.Token)
+}
+
+type revokeWorkerTokenVerb struct {
+	inQueue `embed:""`
+	ID      string `arg:"" help:"The id of the token, from grapevine jobs tokens list."`
+}
+
+// Help implements kong.HelpProvider.
+func (revokeWorkerTokenVerb) Help() string {
+	return `Jobs that its workers have return to the queue when their leases run out.
+
+  grapevine jobs tokens revoke thumbnails 01JCQ0M3E7ZK6V8B2N5Y4T9XWD`
+}
+
+func (v *revokeWorkerTokenVerb) Run(c *console) error {
+	c, err := v.within(c)
+	if err != nil {
+		return err
+	}
+	err = c.client.RevokeWorkerToken(c.ctx, v.Queue, v.ID)
+	if client.StatusOf(err) == http.StatusNotFound {
+		return &hinted{err, "see the ids with `grapevine jobs tokens list " + v.Queue + "`"}
+	}
+	if err != nil {
+		return askedOf(c, err)
+	}
+	return c.say(map[string]string{"revoked": v.ID}, "the token is revoked")
+}

@@ -1,0 +1,153 @@
+package jobs
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A worker token names its account, its id and its queue, and is signed with a key of the cluster.
+// It is valid while its row exists, which has no secret. It shares nothing with the tokens of
+// log-ins, so no other part of the program, and no earlier release, can take it for one.
+
+var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, or was revoked; create another with `grapevine jobs tokens create QUEUE`")
+
+// token returns the text of a worker token. The queue comes last because it may contain points.
+func (s *Service) token(user, queue, id string) string {
+	mac := hmac.New(sha256.New, s.cfg.TokenKey)
+	mac.Write([]byte(schema.WorkerToken(user, queue, id).Sort))
+	return social.WorkerTokenPrefix + strings.Join([]string{user, id, base64.RawURLEncoding.EncodeToString(mac.Sum(nil)), queue}, ".")
+}
+
+// Authenticate returns the identity of a worker token, whose Queue is set. It fails with
+// Unauthenticated if the token was revoked, its queue deleted, or its account deleted or suspended.
+func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
+	parts := strings.SplitN(strings.TrimPrefix(token, social.WorkerTokenPrefix), ".", 4)
+	if len(parts) != 4 || len(s.cfg.TokenKey) == 0 {
+		return social.Identity{}, errBadToken
+	}
+	who := social.Identity{User: parts[0], TokenID: parts[1], Queue: parts[3]}
+	if !hmac.Equal([]byte(token), []byte(s.token(who.User, who.Queue, who.TokenID))) {
+		return social.Identity{}, errBadToken
+	}
+	if err := s.checkToken(ctx, who); err != nil {
+		return social.Identity{}, err
+	}
+	return who, nil
+}
+
+// checkToken checks that the worker token of who is still valid.
+func (s *Service) checkToken(ctx context.Context, who social.Identity) error {
+	_, err := s.readToken(ctx, who.User, who.Queue, who.TokenID)
+	if social.KindOf(err) == social.NotFound {
+		return errBadToken
+	}
+	return err
+}
+
+// readToken returns a valid token without its secret, or NotFound.
+func (s *Service) readToken(ctx context.Context, user, queue, id string) (social.WorkerToken, error) {
+	return schema.Confirm(ctx, func(ctx context.Context) (social.WorkerToken, error) {
+		rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.WorkerToken(user, queue, id), schema.Queue(user, queue), schema.User(user)})
+		if err != nil {
+			return social.WorkerToken{}, fmt.Errorf("read a worker token: %w", err)
+		}
+		if !rows[0].Exists() || !rows[1].Exists() || !rows[2].Exists() || schema.StandingOf(rows[2]).Hidden() {
+			return social.WorkerToken{}, social.Errorf(social.NotFound, "the queue has no such token")
+		}
+		return schema.DecodeDocument[social.WorkerToken](rows[0])
+	})
+}
+
+// NewToken makes a token for the workers of a queue of who, and the queue if there is none, or
+// returns the one that an earlier request with the same Idempotency-Key once made. Only its result
+// has the secret. It fails with Conflict if the queue has social.MaxWorkerTokens.
+func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, description, once string) (social.WorkerToken, error) {
+	var none social.WorkerToken
+	if err := checkOpen(who, queue); err != nil {
+		return none, err
+	}
+	if strings.ContainsFunc(description, unicode.IsControl) || utf8.RuneCountInString(description) > social.MaxKeyDescription {
+		return none, social.InvalidField("description", "must have at most %d characters, and no control characters", social.MaxKeyDescription)
+	}
+	if s.cfg.Upgrading() { // an earlier release would refuse the token, and keep its row for ever
+		return none, social.ErrUpgrading
+	}
+	key := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "worker token of " + queue, Key: once}
+	t, err := schema.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {
+		return s.readToken(ctx, who.User, queue, id)
+	}, func(remember schema.Remember) (social.WorkerToken, error) {
+		n, err := s.cfg.Rows.Count(ctx, tokensOf(who.User, queue))
+		if err != nil {
+			return none, fmt.Errorf("count the tokens of %s: %w", queue, err)
+		}
+		if n >= social.MaxWorkerTokens {
+			return none, social.Errorf(social.Conflict, "the queue has %d tokens: revoke one first", n)
+		}
+		slot, _ := social.SlotOf(who.User)
+		id := social.OrderedID(slot, s.cfg.Now())
+		t := social.WorkerToken{ID: id, Queue: queue, Description: description, CreatedAt: social.TimeOf(id)}
+		w := store.Write{Serial: true, Mutations: []store.Mutation{
+			{Key: schema.WorkerToken(who.User, queue, id), Op: store.Put, Value: schema.Document(t)}, present(who.User, queue),
+		}}
+		if err := remember(ctx, &w, id); err != nil {
+			return none, err
+		}
+		return t, s.inQueue(ctx, who.User, queue, w)
+	})
+	if err != nil {
+		return none, err
+	}
+	t.Token = s.token(who.User, queue, t.ID)
+	return t, nil
+}
+
+func tokensOf(user, queue string) store.Range {
+	return schema.Below(schema.Queue(user, queue), schema.FamilyWorkerToken, "", 2*social.MaxWorkerTokens)
+}
+
+// Tokens lists the worker tokens of a queue of who, oldest first and without their secrets.
+func (s *Service) Tokens(ctx context.Context, who social.Identity, queue string) ([]social.WorkerToken, error) {
+	if err := checkQueue(who, queue); err != nil {
+		return nil, err
+	}
+	rows, err := s.cfg.Rows.Scan(ctx, tokensOf(who.User, queue))
+	if err != nil {
+		return nil, fmt.Errorf("read the tokens of %s: %w", queue, err)
+	}
+	tokens := make([]social.WorkerToken, len(rows))
+	for i, e := range rows {
+		if tokens[i], err = schema.DecodeDocument[social.WorkerToken](e.Row); err != nil {
+			return nil, err
+		}
+	}
+	return tokens, nil
+}
+
+// RevokeToken revokes a worker token of a queue of who: when it returns, no node in reach accepts
+// it. It fails with NotFound if there is none, so that a mistyped id is not taken for a revocation.
+func (s *Service) RevokeToken(ctx context.Context, who social.Identity, queue, id string) error {
+	if err := checkQueue(who, queue); err != nil {
+		return err
+	}
+	err := store.ErrNotFound
+	if _, ok := social.SlotOf(id); ok {
+		err = schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{
+			{Key: schema.WorkerToken(who.User, queue, id), Op: store.Remove, If: store.IfExists},
+		}})
+	}
+	if errors.Is(err, store.ErrNotFound) {
+		return social.Errorf(social.NotFound, "the queue %s has no token with the id %.40q", queue, id)
+	}
+	return err
+}
