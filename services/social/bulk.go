@@ -4,7 +4,8 @@ import "time"
 
 // The lines of a bulk file: one JSON object each, of these types. Ids are those that the
 // source of the data gives, any text of up to MaxSourceID bytes. Where an account or a post
-// is named, its line must come first, or it is here already.
+// is named, its line must come first, or it is here already. A file may also have ids as
+// numbers, and times as databases write them.
 
 // BulkUser makes an account.
 type BulkUser struct {
@@ -17,14 +18,16 @@ type BulkUser struct {
 	Header       string          `json:"header,omitempty"`
 	Fields       *[]ProfileField `json:"fields,omitempty" nullable:"false"`
 	CreatedAt    *time.Time      `json:"created_at,omitempty" doc:"By default, when the line is read."`
-	PasswordHash string          `json:"password_hash,omitempty" doc:"An Argon2id hash in PHC format. Without one nobody can log in. A later line with the id and a hash sets the password of an account that has none."`
+	PasswordHash string          `json:"password_hash,omitempty" doc:"An Argon2id hash in PHC format, or a bcrypt hash, which is replaced at the next log-in. Without one nobody can log in. A later line with the id and a hash sets the password of an account that has none."`
+	Email        string          `json:"email,omitempty" doc:"Counts as confirmed: a code for a new password can be sent to it. A later line with the id sets the address of an account that has never had one."`
 }
 
 // BulkFollow makes an account follow another.
 type BulkFollow struct {
-	Type  string `json:"type" enum:"follow"`
-	User  string `json:"user" doc:"Who follows: the id of an account at the source, or @name for one that is here."`
-	Other string `json:"other" doc:"Who is followed, like user."`
+	Type      string     `json:"type" enum:"follow"`
+	User      string     `json:"user" doc:"Who follows: the id of an account at the source, or @name for one that is here."`
+	Other     string     `json:"other" doc:"Who is followed, like user."`
+	CreatedAt *time.Time `json:"created_at,omitempty" doc:"Without it, insights do not count the account as active for this follow."`
 }
 
 // BulkPost makes a post.
@@ -40,9 +43,10 @@ type BulkPost struct {
 
 // BulkLike makes an account like a post.
 type BulkLike struct {
-	Type string `json:"type" enum:"like"`
-	User string `json:"user" doc:"The id of an account at the source, or @name for one that is here."`
-	Post string `json:"post" doc:"The id of a post at the source, or here."`
+	Type      string     `json:"type" enum:"like"`
+	User      string     `json:"user" doc:"The id of an account at the source, or @name for one that is here."`
+	Post      string     `json:"post" doc:"The id of a post at the source, or here."`
+	CreatedAt *time.Time `json:"created_at,omitempty" doc:"Without it, insights do not count the account as active for this like."`
 }
 
 // MaxSourceID bounds the bytes of an id in a bulk file.

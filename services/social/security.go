@@ -24,20 +24,59 @@ type ResetCode struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// Letter is an e-mail to the owner of an account. Its fields are what templates can use.
-type Letter struct {
+// MailMessage is an e-mail to the owner of an account. Its fields are what templates can use.
+type MailMessage struct {
 	Template string
 	To       string
 	Username string
-	Code     string // of LetterConfirm and LetterReset
+	Code     string // of MailConfirm and MailReset
 	Path     string // of the page that takes the code
-	Action   Act    // of LetterModerated
+	Action   Act    // of MailModerated
 	Reason   string
 }
 
-// The templates of letters.
+// The templates of e-mail.
 const (
-	LetterConfirm   = "confirm"
-	LetterReset     = "reset"
-	LetterModerated = "moderated"
+	MailConfirm   = "confirm"
+	MailReset     = "reset"
+	MailModerated = "moderated"
 )
+
+// Letter is an e-mail to the owner of an account.
+//
+// Deprecated: Use MailMessage.
+type Letter = MailMessage
+
+// The templates of e-mail.
+//
+// Deprecated: Use MailConfirm, MailReset and MailModerated.
+const (
+	LetterConfirm   = MailConfirm
+	LetterReset     = MailReset
+	LetterModerated = MailModerated
+)
+
+// ApplicationKey describes a key with which an application reads the change feed.
+type ApplicationKey struct {
+	ID          string     `json:"id" doc:"Names the key, and opens nothing."`
+	Application string     `json:"application"`
+	PublicOnly  bool       `json:"public_only" doc:"Whether it opens only what a visitor without a token may see."`
+	CreatedAt   *time.Time `json:"created_at,omitempty" doc:"Missing for keys of earlier releases."`
+	ExpiresAt   time.Time  `json:"expires_at"`
+	Revoked     bool       `json:"revoked"`
+	Key         string     `json:"key,omitempty" doc:"The key itself, only in the reply that creates it."`
+}
+
+// NewApplicationKey asks for a key for an application.
+type NewApplicationKey struct {
+	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys may have the same."`
+	PublicOnly  bool   `json:"public_only,omitempty" doc:"Open only what a visitor without a token may see."`
+	Days        int    `json:"days,omitempty" minimum:"1" maximum:"36500" default:"365" doc:"How long the key is valid."`
+}
+
+// KeyRevocation says which keys of applications to revoke. Exactly one member is set.
+type KeyRevocation struct {
+	ID          string `json:"id,omitempty" maxLength:"64" doc:"The id of a key that is listed."`
+	Key         string `json:"key,omitempty" maxLength:"256" doc:"A key itself, listed or not."`
+	Application string `json:"application,omitempty" maxLength:"64" doc:"All keys made so far for this name, listed or not."`
+}

@@ -129,6 +129,7 @@ type CredentialRecord struct {
 
 	Email, NewEmail   string
 	Factor, NewFactor string
+	FactorUsed        time.Time // the time step of the latest code that was accepted
 }
 
 // EncodeCredential returns the birth value of a credential row.
@@ -149,6 +150,7 @@ func DecodeCredential(row crdt.Row) (CredentialRecord, error) {
 	c := CredentialRecord{
 		Username: rec.Username, PHC: rec.PHC, Generation: Generation(row),
 		Email: TextOf(row, FieldEmail), NewEmail: TextOf(row, FieldNewEmail), Factor: TextOf(row, FieldFactor), NewFactor: TextOf(row, FieldNewFactor),
+		FactorUsed: TimeOf(row, FieldFactorUsed),
 	}
 	if f, ok := row.Field(FieldHash); ok {
 		c.PHC = string(f.Value)

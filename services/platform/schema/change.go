@@ -5,6 +5,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -21,4 +22,17 @@ func ChangePlaces(group string) store.Range {
 
 func groupSlot(group string) store.Slot {
 	return store.Slot(uint16(xxh3.HashString("group\x00" + group)))
+}
+
+// The kinds of rows about the keys of applications. Each is a Document. Revocations are rows of
+// their own, so that no concurrent write undoes them.
+const (
+	KeyKnown    = "known"   // by the key's id: a social.ApplicationKey
+	KeyRevoked  = "revoked" // by the key's id: the time of the revocation
+	KeysRevoked = "name"    // by a hash of the application's name: the time up to which its keys are revoked
+)
+
+// ApplicationKey is the key of such a row.
+func ApplicationKey(kind, id string) store.Key {
+	return pair(FamilyApplicationKey, social.Operators, kind+separator+id)
 }

@@ -57,6 +57,7 @@ const (
 	FamilyWebhookListener  store.Family = 53
 	FamilyDirect           store.Family = 54
 	FamilyConversationRead store.Family = 55
+	FamilyApplicationKey   store.Family = 58
 	FamilyChangePlace      store.Family = 59
 
 	// Files. 60 to 69 are for files and media, 75 to 79 for buckets, objects and keys.
@@ -220,7 +221,8 @@ var kinds = [256]Kind{
 	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, stays, plain, 3},
 
 	// Readers of the change feed.
-	FamilyChangePlace: {"places of readers of changes", "group/partition", source, never, nobody, stays, plain, 3},
+	FamilyChangePlace:    {"places of readers of changes", "group/partition", source, never, nobody, stays, plain, 3},
+	FamilyApplicationKey: {"keys of applications", "community/kind/id", source, never, nobody, stays, plain, 4},
 
 	// Files. One ends with what refers to it: whoever removes that removes the file.
 	FamilyFile:      {"file", "file", source, withFile, leader, stays, plain, 3},

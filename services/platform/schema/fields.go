@@ -35,6 +35,7 @@ const (
 	FieldNewEmail   uint8 = 6 // not confirmed yet
 	FieldFactor     uint8 = 7 // the secret of an authenticator
 	FieldNewFactor  uint8 = 8 // not confirmed yet
+	FieldFactorUsed uint8 = 9 // the time step of the latest code that was accepted
 )
 
 // The fields of a notice of what a moderator did.
@@ -50,6 +51,9 @@ const FieldClaimKey uint8 = 1
 
 // FieldExpires says until when the latest token of a log-in is valid.
 const FieldExpires uint8 = 1
+
+// FieldSince says when an imported follow or like was made at its source.
+const FieldSince uint8 = 1
 
 // FieldRepeated marks an idempotency row whose request was repeated.
 const FieldRepeated uint8 = 1
@@ -154,9 +158,12 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
 		FieldEmail: "e-mail address", FieldNewEmail: "new e-mail address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
+		FieldFactorUsed: "latest code of the second factor",
 	},
 	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post"},
 	FamilyName:        {FieldClaimKey: "key of the sign-up"},
+	FamilyFollowing:   {FieldSince: "made at the source"},
+	FamilyLiked:       {FieldSince: "made at the source"},
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {

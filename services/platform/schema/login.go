@@ -12,6 +12,11 @@ import (
 // that the account's owner sees; no token needs it.
 func LogIn(user, token string) store.Key { return pair(FamilyLogIn, user, token) }
 
+// CodeAttempts is the prefix of the keys of a user's attempts at a second-factor code for one
+// purpose; a number follows. Like used codes, they are rows of FamilyRevoked, which every
+// release can write and removes with the account. Their value is a Document of the time.
+func CodeAttempts(user, purpose string) store.Key { return Revoked(user, "attempt."+purpose+".") }
+
 type logInRecord struct {
 	_          struct{} `cbor:",toarray"`
 	Version    uint8

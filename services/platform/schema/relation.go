@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"bytes"
 	"fmt"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/store"
@@ -22,6 +24,16 @@ func Applicant(followee, user string) store.Key { return pair(FamilyApplicant, f
 
 // Approved is the value of a follow that the followee has approved.
 var Approved = []byte{2}
+
+// Since returns when a follow, a like or another relation was made. For one that was imported
+// without a time it returns that of the import, and known is false.
+func Since(row crdt.Row) (at time.Time, known bool) {
+	if at = TimeOf(row, FieldSince); !at.IsZero() {
+		return at, true
+	}
+	birth, _ := row.First()
+	return birth.Time.Time(), !bytes.Equal(birth.Value, Quiet)
+}
 
 // Ended is the key of an act, an id, by which a user ended another's earlier agreement
 // (see Ending). Each act has its own row, so that fan-out can remove the row of an act

@@ -3,6 +3,7 @@ package schema
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -26,6 +27,20 @@ func Text(field uint8, s string) store.FieldValue {
 func TextOf(row crdt.Row, field uint8) string {
 	f, _ := row.Field(field)
 	return string(f.Value)
+}
+
+// Time returns the value of a field that has a time, to the millisecond.
+func Time(field uint8, t time.Time) store.FieldValue {
+	return store.FieldValue{ID: field, Value: EncodeTime(t)}
+}
+
+// TimeOf returns the value of a field, the zero time if it has none.
+func TimeOf(row crdt.Row, field uint8) time.Time {
+	f, _ := row.Field(field)
+	if t, err := decodeTime(f.Value); err == nil {
+		return t
+	}
+	return time.Time{}
 }
 
 // IsSet reports whether a field has a value that is not empty.
