@@ -180,6 +180,17 @@ func TestNobodyModeratesThoseWhoAreNotBelowThem(t *testing.T) {
 		w.same(sure(admin.Moderate(ctx, warning)).ID, sure(admin.Moderate(ctx, warning)).ID)
 		w.done(admin.SetRole(ctx, "@mia", social.RoleMember))
 		forbidden(mia.AuditLog(ctx, firstPage))
+
+		post := sure(bob.Post(ctx, client.NewPost{Text: "by an admin"}))
+		forbidden(admin.SetRole(ctx, "@bob", social.RoleMember))
+		forbidden(admin.SetRole(ctx, "@bob", social.RoleModerator))
+		forbidden(admin.GiveResetCode(ctx, "@bob", true))
+		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActSuspend, User: "@bob", Reason: "a rival"}))
+		forbidden(admin.Moderate(ctx, social.NewAction{Action: social.ActRemove, Post: post.ID, Reason: "a rival"}))
+		w.done(admin.SetRole(ctx, "@bob", social.RoleAdmin)) // a repeated request
+		w.done(admin.SetRole(ctx, client.Me, social.RoleModerator))
+		forbidden(admin.SetRole(ctx, client.Me, social.RoleAdmin))
+		w.done(w.as(operator, 0).SetRole(ctx, "@bob", social.RoleMember))
 	})
 }
 

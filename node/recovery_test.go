@@ -1,7 +1,9 @@
 package node_test
 
 import (
+	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,7 +24,7 @@ func TestALostPasswordIsSetWithACodeFromTheConfirmedAddress(t *testing.T) {
 		}
 		w.refused(403, "password")(ada.SetEmail(ctx, "thief@example.org", "a wrong password"))
 		w.refused(422, "email")(ada.SetEmail(ctx, "ada@example.org\r\nBcc: eve@example.org", townPassword))
-		w.done(ada.SetEmail(ctx, " Ada@example.org", townPassword))
+		w.done(ada.SetEmail(ctx, " Ada Lovelace <Ada@example.org>", townPassword))
 		confirmation := w.mailed()[0]
 		unknown := ask(client.LostPassword{Email: "ada@example.org"})
 		ask(client.LostPassword{Username: "ada"})
@@ -43,7 +45,7 @@ func TestALostPasswordIsSetWithACodeFromTheConfirmedAddress(t *testing.T) {
 		w.refused(401, "")(ada.CurrentSession(ctx))
 		w.tokens["ada"] = sure(anybody.LogIn(ctx, "ada", "another password")).Token
 
-		ask(client.LostPassword{Username: "ada"})
+		ask(client.LostPassword{Username: "ada@example.org"})
 		code := w.mailed()[0].Code
 		w.done(w.as("ada", 0).SetEmail(ctx, "", "another password"))
 		noCode(anybody.ResetPassword(ctx, code, "a third password"))
@@ -81,10 +83,13 @@ func TestASecondFactorIsNeededAndGoodOnce(t *testing.T) {
 		w.refused(401, "is needed")(logIn(2, ""))
 		w.refused(409, "taken")(w.as(visitor, 2).SignUp(ctx, signUp))
 		w.refused(401, "wrong")(logIn(2, code(2*time.Minute)))
-		for _, once := range []string{code(0), code(-30 * time.Second), strings.ToUpper(recovery[0])} {
+		w.refused(401, "was used")(logIn(2, code(0))) // it turned the second factor on
+		time.Sleep(2 * time.Minute)
+		for _, once := range []string{code(-30 * time.Second), strings.ToUpper(recovery[0])} {
 			w.done(logIn(0, once[:3]+" "+once[3:]))
 			w.refused(401, "was used")(logIn(1, once))
 		}
+		w.refused(401, "was used")(logIn(2, code(0))) // a newer one was
 		w.rest()
 		w.same("9", sure(w.as("eve", 2).Security(ctx)).RecoveryCodes)
 		w.done(w.as("eve", 2).DisableTwoFactor(ctx, townPassword))
@@ -95,5 +100,36 @@ func TestASecondFactorIsNeededAndGoodOnce(t *testing.T) {
 			w.done(w.as(visitor, 1).ResetPassword(ctx, sure(w.as(operator, 0).GiveResetCode(ctx, "@eve", unlock)).Code, townPassword))
 			w.same("true", (logIn(2, "") == nil) == unlock)
 		}
+	})
+}
+
+func TestGuessesOfACodeAreCountedOverAllNodes(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		ctx := w.t.Context()
+		secret := sure(w.as("ada", 0).EnrolTwoFactor(ctx, townPassword)).Secret
+		w.done(w.as("ada", 1).EnableTwoFactor(ctx, sure(totp.GenerateCode(secret, time.Now()))))
+		// rush logs in 50 times at once through all nodes, and counts the replies by status.
+		rush := func(password, code string) string {
+			var mu sync.Mutex
+			var wg sync.WaitGroup
+			statuses := map[int]int{}
+			for i := range 50 {
+				wg.Go(func() {
+					_, err := w.as(visitor, i%5).LogInAs(ctx, client.Login{Username: "@ada", Password: password, Code: code})
+					mu.Lock()
+					defer mu.Unlock()
+					statuses[client.StatusOf(err)]++
+				})
+			}
+			wg.Wait()
+			return fmt.Sprint(statuses)
+		}
+		w.same("map[401:50]", rush("a wrong password", "12345")) // each node takes ten, and none counts as a code
+		time.Sleep(30 * time.Second)
+		w.same("map[401:5 429:45]", rush(townPassword, "12345"))
+		time.Sleep(30 * time.Second)
+		w.same("map[401:1 429:49]", rush(townPassword, "12345"))
+		time.Sleep(time.Minute)
+		w.same("true", strings.HasPrefix(rush(townPassword, sure(totp.GenerateCode(secret, time.Now()))), "map[0:1 "))
 	})
 }

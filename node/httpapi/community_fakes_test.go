@@ -124,7 +124,7 @@ func (f fakeSecurity) SetEmail(ctx context.Context, who social.Identity, ref, pa
 func (f fakeSecurity) ConfirmEmail(ctx context.Context, code string) error {
 	return f.named(code).write(ctx, social.Identity{})
 }
-func (f fakeSecurity) AskForReset(username, address string) error {
+func (f fakeSecurity) AskForReset(_ context.Context, username, address string) error {
 	return f.do(context.Background(), social.Identity{}, social.Cut{})
 }
 func (f fakeSecurity) Reset(ctx context.Context, code, password string) error {

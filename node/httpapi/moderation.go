@@ -105,10 +105,8 @@ func (a *api) reportRoutes() {
 func (a *api) appeal(ctx context.Context, in *struct{ Body client.Appeal }) (*bodyReply[social.Report], error) {
 	who, action := viewer(ctx), in.Body.Action
 	if who.Anonymous() {
-		if err := a.guess(ctx, social.FoldName(in.Body.Username), func() (err error) {
-			who, action, err = a.Security.Suspension(ctx, in.Body.Username, in.Body.Password)
-			return err
-		}); err != nil {
+		var err error
+		if who, action, err = a.Security.Suspension(ctx, in.Body.Username, in.Body.Password); err != nil {
 			return nil, err
 		}
 	}

@@ -16,7 +16,7 @@ type Security interface {
 	Security(ctx context.Context, who social.Identity, ref string) (social.Security, error)
 	SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error
 	ConfirmEmail(ctx context.Context, code string) error
-	AskForReset(username, address string) error
+	AskForReset(ctx context.Context, username, address string) error
 	Reset(ctx context.Context, code, password string) error
 	Enrol(ctx context.Context, who social.Identity, ref, password string) (social.Enrolment, error)
 	EnableTwoFactor(ctx context.Context, who social.Identity, ref, code string) ([]string, error)
@@ -68,11 +68,7 @@ func (a *api) recoveryRoutes() {
 		UserInput
 		Body client.NewEmail
 	}) (*struct{}, error) {
-		who := viewer(ctx)
-		if err := a.admitLetter(ctx, "from "+who.User); err != nil {
-			return nil, err
-		}
-		return nil, a.guess(ctx, who.User, func() error { return a.Security.SetEmail(ctx, who, in.User, in.Body.Password, in.Body.Email) })
+		return nil, a.Security.SetEmail(ctx, viewer(ctx), in.User, in.Body.Password, in.Body.Email)
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "confirm-email", Method: http.MethodPost, Path: confirmationsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
@@ -85,10 +81,7 @@ func (a *api) recoveryRoutes() {
 		Summary:     "Have a code for a new password sent to the confirmed address of an account",
 		Description: "The reply is the same whether or not there is such an account or address. The code is good for an hour.",
 	}, func(ctx context.Context, in *struct{ Body client.LostPassword }) (*struct{}, error) {
-		if err := a.admitLetter(ctx, "to "+strings.Trim(social.FoldName(in.Body.Username+in.Body.Email), "@ ")); err != nil {
-			return nil, err
-		}
-		return nil, a.Security.AskForReset(in.Body.Username, in.Body.Email)
+		return nil, a.Security.AskForReset(ctx, in.Body.Username, in.Body.Email)
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "reset-password", Method: http.MethodPost, Path: resetsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
@@ -108,11 +101,7 @@ func (a *api) factorRoutes() {
 		OperationID: "enrol-two-factor", Method: http.MethodPost, Path: path, Tags: tags,
 		Summary: "Get a secret for an authenticator app; nothing changes until you send a code of it",
 	}, func(ctx context.Context, in *ProofInput) (*bodyReply[social.Enrolment], error) {
-		var reply bodyReply[social.Enrolment]
-		return &reply, a.guess(ctx, viewer(ctx).User, func() (err error) {
-			reply.Body, err = a.Security.Enrol(ctx, viewer(ctx), in.User, in.Body.Password)
-			return err
-		})
+		return with(a.Security.Enrol(ctx, viewer(ctx), in.User, in.Body.Password))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "enable-two-factor", Method: http.MethodPut, Path: path, Tags: tags,
@@ -121,16 +110,13 @@ func (a *api) factorRoutes() {
 		UserInput
 		Body client.Factor
 	}) (*bodyReply[client.RecoveryCodes], error) {
-		var reply bodyReply[client.RecoveryCodes]
-		return &reply, a.guess(ctx, viewer(ctx).User, func() (err error) {
-			reply.Body.Codes, err = a.Security.EnableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Code)
-			return err
-		})
+		codes, err := a.Security.EnableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Code)
+		return with(client.RecoveryCodes{Codes: codes}, err)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "disable-two-factor", Method: http.MethodPost, Path: path + "/disable", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Turn two-factor log-in off",
 	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {
-		return nil, a.guess(ctx, viewer(ctx).User, func() error { return a.Security.DisableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Password) })
+		return nil, a.Security.DisableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Password)
 	})
 }

@@ -26,14 +26,11 @@ func (a *api) sessionRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "log-in", Method: http.MethodPost, Path: "/v1/sessions", Tags: tags,
 		Summary: "Log in: create a token", DefaultStatus: http.StatusCreated,
-		Description: "With two-factor log-in, a right password without a right code is a 401 whose `field` is `code`. An account that is suspended or waits for approval gets a 403 that says why.",
+		Description: "With two-factor log-in, a right password without a right code is a 401 whose `field` is `code`. A code is good once, and not after a later one. After five wrong codes in a row, on any nodes, the next attempt has to wait 30 s (429), and each further one twice as long, up to an hour. An account that is suspended or waits for approval gets a 403 that says why.",
 		Errors:      []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests},
 	}, func(ctx context.Context, in *struct{ Body client.Login }) (*sessionReply, error) {
-		var reply sessionReply
-		return &reply, a.guess(ctx, social.FoldName(in.Body.Username), func() (err error) {
-			reply.Body, err = a.Users.LogIn(ctx, in.Body.Username, in.Body.Password, in.Body.Code, deviceOf(ctx, in.Body.Device))
-			return err
-		})
+		s, err := a.Users.LogIn(ctx, in.Body.Username, in.Body.Password, in.Body.Code, deviceOf(ctx, in.Body.Device))
+		return &sessionReply{s}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "get-current-session", Method: http.MethodGet, Path: "/v1/sessions/current", Tags: tags,

@@ -157,7 +157,5 @@ func (a *api) setPassword(ctx context.Context, in *struct {
 	UserInput
 	Body client.NewPassword
 }) (*struct{}, error) {
-	return nil, a.guess(ctx, viewer(ctx).User, func() error {
-		return a.Users.SetPassword(ctx, viewer(ctx), in.User, in.Body.Current, in.Body.New)
-	})
+	return nil, a.Users.SetPassword(ctx, viewer(ctx), in.User, in.Body.Current, in.Body.New)
 }

@@ -136,9 +136,13 @@ func (s *Service) facing(ctx context.Context, who social.Identity, least social.
 	return by, u, err
 }
 
-// SetRole gives an account a role. Admins may change each other's.
+// SetRole gives an account a role. Only the operator changes that of an admin, except that an admin
+// may step down: otherwise one admin could demote another, and then suspend or reset the account.
 func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error) {
 	by, u, err := s.facing(ctx, who, social.RoleAdmin, ref)
+	if err == nil && u.ID != by.id && u.Role != role {
+		err = by.over(u)
+	}
 	if err != nil {
 		return u, err
 	}
@@ -167,5 +171,5 @@ func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, un
 	if err := s.commit(ctx, a, schema.Noticing(a)); err != nil {
 		return social.ResetCode{}, err
 	}
-	return s.Users.ResetCode(ctx, u.ID, unlock)
+	return s.Users.ResetCode(ctx, u, unlock)
 }

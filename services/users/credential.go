@@ -66,12 +66,18 @@ func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref strin
 // the password is wrong.
 func (s *Service) proven(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
 	a, err := s.ownAccount(ctx, who, ref)
-	ok := false
-	if err == nil && possible(password) {
-		ok, err = s.passwords.verify(ctx, password, a.PHC)
+	if err != nil {
+		return a, err
 	}
+	ok, err := s.hasPassword(ctx, a, password)
 	if err == nil && !ok {
 		err = &social.Error{Kind: social.Forbidden, Field: field, Detail: "is not the password of the account"}
 	}
 	return a, err
+}
+
+// hasPassword reports whether a password is that of an account. Guesses count by its id, since a
+// token is enough to change the username.
+func (s *Service) hasPassword(ctx context.Context, a account, password string) (bool, error) {
+	return s.limitGuesses(ctx, a.user.ID, func() (bool, error) { return s.passwords.verify(ctx, password, a.PHC) })
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"image/png"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,21 +58,37 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	if a.NewFactor == "" {
 		return nil, social.Errorf(social.Conflict, "get a secret first, with POST /v1/users/me/two-factor")
 	}
-	if _, ok := s.shownAt(a.NewFactor, code); !ok {
-		return nil, &social.Error{Kind: social.Forbidden, Field: "code", Detail: "is not what the authenticator shows now; check the clock of its device"}
-	}
-	ms, err := s.endedCodes(ctx, who.User)
+	reset, err := s.takeAttempt(ctx, who.User, forEnrolment)
 	if err != nil {
 		return nil, err
 	}
+	step, ok := s.shownAt(a.NewFactor, code)
+	if !ok {
+		return nil, errNotShown
+	}
+	ended, err := s.endedCodes(ctx, who.User)
+	if err != nil {
+		return nil, err
+	}
+	spent, err := s.spending(ctx, who.User, step, a.NewFactor)
+	if err != nil {
+		return nil, err
+	}
+	ms := slices.Concat(spent.Mutations, reset, ended)
 	codes := make([]string, recoveryCodes)
 	for i := range codes {
 		r := strings.ToLower(rand.Text())
 		codes[i] = r[:4] + "-" + r[4:8] + "-" + r[8:12] + "-" + r[12:16]
 		ms = append(ms, store.Mutation{Key: schema.RecoveryCode(who.User, typed(codes[i])), Op: store.Put})
 	}
-	return codes, s.secure(ctx, who.User, ms, schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""))
+	err = s.secure(ctx, who.User, ms, schema.Text(schema.FieldFactor, a.NewFactor), schema.Text(schema.FieldNewFactor, ""), schema.Time(schema.FieldFactorUsed, step))
+	if errors.Is(err, store.ErrExists) {
+		err = errNotShown // a parallel request has used it
+	}
+	return codes, err
 }
+
+var errNotShown = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "is not what the authenticator shows now; check the clock of its device"}
 
 // DisableTwoFactor makes the password enough again.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
@@ -113,7 +130,8 @@ func (s *Service) shownAt(secret, code string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// second checks and uses up the second factor of an account that has one.
+// second checks and uses up the second factor of an account that has one. The caller has checked
+// the password, so nobody without it can use up the owner's attempts.
 func (s *Service) second(ctx context.Context, a account, code string) (err error) {
 	if a.Factor == "" {
 		return nil
@@ -121,14 +139,34 @@ func (s *Service) second(ctx context.Context, a account, code string) (err error
 	if code == "" {
 		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is needed: log in with the code of your authenticator, or a recovery code"}
 	}
-	w := store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(a.user.ID, typed(code)), Op: store.Remove, If: store.IfExists}}}
-	if at, ok := s.shownAt(a.Factor, code); ok {
-		if w, err = s.spending(ctx, a.user.ID, at, a.Factor); err != nil {
-			return err
-		}
+	reset, err := s.takeAttempt(ctx, a.user.ID, forLogIn)
+	if err != nil {
+		return err
 	}
+	w, err := s.usingCode(ctx, a.user.ID, code)
+	if err != nil {
+		return err
+	}
+	w.Mutations = append(w.Mutations, reset...)
 	if _, err = s.rows.Write(ctx, w); errors.Is(err, store.ErrExists) || errors.Is(err, store.ErrNotFound) {
 		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is wrong or was used; wait for the next one"}
 	}
 	return err
+}
+
+// usingCode returns the write that uses up a code. Its conditions fail unless that is a recovery
+// code of the user, or a code of the authenticator that is newer than all that were accepted
+// (RFC 6238, 5.2).
+func (s *Service) usingCode(ctx context.Context, user, code string) (store.Write, error) {
+	a, err := s.latest(ctx, user)
+	if err != nil {
+		return store.Write{}, err
+	}
+	step, ok := s.shownAt(a.Factor, code)
+	if !ok || a.Factor == "" || !step.After(a.FactorUsed) {
+		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(user, typed(code)), Op: store.Remove, If: store.IfExists}}}, nil
+	}
+	w, err := s.spending(ctx, user, step, a.Factor) // of parallel requests with the code, one succeeds
+	w.Mutations = append(w.Mutations, schema.Set(schema.Credential(user), schema.Time(schema.FieldFactorUsed, step)))
+	return w, err
 }

@@ -18,7 +18,7 @@ import (
 // example because a node died during a sign-up or a renaming.
 const abandonedAfter = time.Minute
 
-// cutName returns the username in a ref of the form @name.
+// cutName returns a username as it is compared, and whether it was written with an @ before it.
 func cutName(ref string) (name string, ok bool) {
 	name, ok = strings.CutPrefix(social.FoldName(ref), "@")
 	return social.FoldName(name), ok

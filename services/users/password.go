@@ -114,6 +114,9 @@ func Hash(password string, c Cost) string {
 // but takes as long as a wrong password. Earlier builds hashed passwords as they were
 // typed, which is composed or decomposed.
 func (h *hasher) verify(ctx context.Context, password, phc string) (ok bool, err error) {
+	if !possible(password) {
+		return false, nil
+	}
 	form := text.Password(password)
 	forms := []string{form, password, norm.NFD.String(password), norm.NFC.String(password)}
 	for i, typed := range forms {

@@ -18,7 +18,7 @@ import (
 // others can claim it as soon as fan-out has released it.
 func (s *Service) Update(ctx context.Context, who social.Identity, ref string, patch social.UserPatch) (social.User, error) {
 	if patch.Username != nil {
-		folded := social.FoldName(*patch.Username)
+		folded, _ := cutName(*patch.Username)
 		patch.Username = &folded
 	}
 	if patch.Bio != nil {

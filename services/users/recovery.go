@@ -7,6 +7,7 @@ import (
 	"net/mail"
 	"strings"
 	"time"
+	"unicode"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -32,12 +33,21 @@ func (s *Service) send(l social.Letter) error {
 	return s.mail.Send(func(context.Context) ([]social.Letter, error) { return []social.Letter{l}, nil })
 }
 
+// maxAddress bounds the bytes of an e-mail address (RFC 5321).
+const maxAddress = 254
+
+// addressOf returns an e-mail address without what mail programs copy with it: a name, angle
+// brackets, mailto: and invisible characters.
 func addressOf(typed string) (string, error) {
-	typed = strings.TrimSpace(typed)
-	if a, err := mail.ParseAddress(typed); err != nil || a.Address != typed {
+	typed = strings.TrimFunc(typed, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+	a, err := mail.ParseAddress(strings.ReplaceAll(strings.TrimPrefix(typed, "mailto:"), "＠", "@"))
+	if err == nil {
+		a, err = mail.ParseAddress(a.Address) // fails for one that needs quotes
+	}
+	if err != nil || len(a.Address) > maxAddress {
 		return "", social.InvalidField("email", "must be one address, such as ada@example.org")
 	}
-	return typed, nil
+	return a.Address, nil
 }
 
 // SetEmail sends a code to an address, with which it becomes that of who, whom ref must name. An empty
@@ -47,10 +57,13 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err != nil {
 		return err
 	}
-	if address == "" {
+	if strings.TrimSpace(address) == "" {
 		return s.readdress(ctx, a, "")
 	}
 	if a.NewEmail, err = addressOf(address); err != nil {
+		return err
+	}
+	if err := s.limitMail(ctx, "from "+who.User); err != nil {
 		return err
 	}
 	if err := s.secure(ctx, who.User, nil, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
@@ -87,14 +100,20 @@ func (s *Service) readdress(ctx context.Context, a account, address string) erro
 
 // AskForReset has a code for a new password mailed to the account with a username, or to those with an
 // address. They are looked up afterwards, so neither the result nor its time tells whether there are any.
-func (s *Service) AskForReset(username, address string) (err error) {
+func (s *Service) AskForReset(ctx context.Context, username, address string) (err error) {
 	if (username == "") == (address == "") {
 		return social.InvalidField("username", "give either this or email")
+	}
+	if username, _ = cutName(username); strings.Contains(username, "@") {
+		username, address = "", username // forms often have one field for both
 	}
 	if address != "" {
 		if address, err = addressOf(address); err != nil {
 			return err
 		}
+	}
+	if err := s.limitMail(ctx, "to "+username+strings.ToLower(address)); err != nil {
+		return err
 	}
 	return s.mail.Send(func(ctx context.Context) (letters []social.Letter, _ error) {
 		accounts, err := s.addressees(schema.Everyone(ctx), username, address)
@@ -113,9 +132,8 @@ func (s *Service) AskForReset(username, address string) (err error) {
 
 // addressees returns the account with a username or, without one, those that have had an address.
 func (s *Service) addressees(ctx context.Context, username, address string) (found []account, _ error) {
-	if username != "" {
-		name, _ := cutName(username)
-		a, err := s.account(ctx, name)
+	if address == "" {
+		a, err := s.account(ctx, username)
 		return []account{a}, err
 	}
 	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyAddressee, schema.AddressID(address), "", false, maxAddressees))
@@ -138,10 +156,12 @@ func (s *Service) resetCode(a account, p purpose, life time.Duration) social.Res
 	return social.ResetCode{Code: code, URL: "/#/reset/" + code, ExpiresAt: expires}
 }
 
-// ResetCode returns a code for a new password of a user, for moderators. If unlock is set, its use
-// also ends two-factor log-in.
-func (s *Service) ResetCode(ctx context.Context, user string, unlock bool) (social.ResetCode, error) {
-	a, err := s.latest(ctx, user)
+// ResetCode returns a code for a new password of a user, for moderators. It is good only while the
+// account has the role of u, which the caller has checked. If unlock is set, its use also ends
+// two-factor log-in.
+func (s *Service) ResetCode(ctx context.Context, u social.User, unlock bool) (social.ResetCode, error) {
+	a, err := s.latest(ctx, u.ID)
+	a.user.Role = u.Role
 	switch {
 	case err != nil:
 		return social.ResetCode{}, err

@@ -70,7 +70,7 @@ func (s *Service) claimedWith(ctx context.Context, n social.NewUser) (id string,
 // first request did: it waits for as many copies as the client asks for, and the client's
 // session sees the account on any node.
 func (s *Service) again(ctx context.Context, n social.NewUser, a account) (social.Session, bool, error) {
-	ok, err := s.passwords.verify(ctx, n.Password, a.PHC)
+	ok, err := s.hasPassword(ctx, a, n.Password)
 	if err != nil {
 		return social.Session{}, false, err
 	}

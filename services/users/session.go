@@ -21,7 +21,8 @@ const releaseTimeout = 2 * time.Second
 // Create signs a user up and logs in. If the same sign-up came before with the same Key,
 // it logs in to the account that was made then.
 func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session, error) {
-	n.Username, n.Bio = social.FoldName(n.Username), text.Lines(n.Bio)
+	n.Username, _ = cutName(n.Username)
+	n.Bio = text.Lines(n.Bio)
 	if err := validateNew(n); err != nil {
 		return social.Session{}, err
 	}
@@ -134,19 +135,15 @@ func (s *Service) Suspension(ctx context.Context, username, password string) (wh
 
 // verified returns the account of a username and its password. An unknown name and a wrong password
 // lead to the same error after the same work.
-func (s *Service) verified(ctx context.Context, username, password string) (account, error) {
-	// A password that could not have been set is refused without hashing, whether or not
-	// the name exists.
-	if !possible(password) {
-		return account{}, errWrongLogin
-	}
-	a, err := schema.Confirm(ctx, func(ctx context.Context) (account, error) {
-		return s.account(ctx, social.FoldName(username))
+func (s *Service) verified(ctx context.Context, username, password string) (a account, _ error) {
+	name, _ := cutName(username)
+	ok, err := s.limitGuesses(ctx, name, func() (_ bool, err error) {
+		a, err = schema.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
+		if err != nil && social.KindOf(err) != social.NotFound {
+			return false, err
+		}
+		return s.passwords.verify(ctx, password, a.PHC)
 	})
-	if err != nil && social.KindOf(err) != social.NotFound {
-		return account{}, err
-	}
-	ok, err := s.passwords.verify(ctx, password, a.PHC)
 	if err == nil && !ok {
 		err = errWrongLogin
 	}

@@ -13,6 +13,9 @@
 //
 // Each token belongs to a generation. A new password, and logging out everywhere, start
 // the next one and invalidate all earlier tokens, whatever the clocks of the nodes say.
+//
+// The service limits guesses of passwords and codes, and requests for e-mail. A front only
+// passes the client's address, with ratelimit.WithClient, and answers a ratelimit.Error.
 package users
 
 import (
@@ -88,6 +91,7 @@ type Service struct {
 	passwords     *hasher
 	key           paseto.V4SymmetricKey
 	tokens        *tokenCache
+	limits        *limits
 }
 
 // New returns the service. It fails only when a bound in cfg is out of range.
@@ -122,7 +126,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	return &Service{
 		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, mixed: cfg.Mixed, ended: cfg.Ended,
-		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens,
+		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 	}, nil
 }
 
