@@ -202,8 +202,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Insights:      n.startInsights(),
 		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
 		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
-		ChangeKeys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)),
-		SealKey:    n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
+		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
+		SealKey:      n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
 		Log: n.log, Metrics: metrics, Process: n.deps.Process,
 		Gateway: gw, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
 	}

@@ -91,6 +91,7 @@ var rules = map[string]rule{
 	"rename-list": {id: "others' lists", body: `{"title":"mine"}`}, "delete-list": {id: "others' lists"},
 	"add-to-list": {id: "others' lists", user: "ada"}, "remove-from-list": {id: "others' lists", user: "ada"},
 
+	"list-application-keys": {}, "create-application-key": {body: `{"application":"x"}`}, "revoke-application-keys": {body: `{"application":"x"}`},
 	"list-access-keys": {}, "create-access-key": {user: others}, "revoke-access-key": {user: others, id: "webhooks"},
 
 	"list-webhooks": {}, "get-webhook": {id: "webhooks"}, "list-webhook-deliveries": {id: "webhooks"},

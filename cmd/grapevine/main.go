@@ -34,39 +34,40 @@ type grammar struct {
 	Context string `placeholder:"NAME" help:"Ask this cluster, saved with grapevine context add."`
 	Output  string `short:"o" default:"table" enum:"table,json" placeholder:"FORMAT" help:"Output format: ${enum}. (${default})"`
 
-	Run        nodeVerb       `cmd:"" name:"node" help:"Start a node."`
-	Status     statusVerb     `cmd:"" help:"Show whether the cluster is healthy and, if not, what to do."`
-	Top        topVerb        `cmd:"" help:"Show live throughput, latency, backlogs and hot keys."`
-	Doctor     doctorVerb     `cmd:"" help:"Look for problems, also for those that are only building up."`
-	Peers      peersVerb      `cmd:"" help:"List the nodes of the cluster."`
-	RTT        rttVerb        `cmd:"" name:"rtt" help:"Show the round-trip time between all nodes."`
-	Ring       ringVerbs      `cmd:"" help:"Show how the data is shared out, or plan a change."`
-	Partitions partitionsVerb `cmd:"" help:"List the partitions and the nodes that store them."`
-	Locate     locateVerb     `cmd:"" help:"Show which nodes store an account, a post or a name."`
-	Explain    explainVerb    `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
-	Leave      leaveVerb      `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
-	Forget     forgetVerb     `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
-	Repair     repairVerb     `cmd:"" help:"Compare a node's data with the other nodes now."`
-	Token      tokenVerb      `cmd:"" help:"Print the operator token."`
-	User       userVerbs      `cmd:"" help:"Moderate an account, give it a role, or help with its password."`
-	Report     reportVerbs    `cmd:"" help:"List and resolve what waits for moderators, or read the audit log."`
-	Community  communityVerbs `cmd:"" help:"Decide who may sign up and which words are kept out, and invite people."`
-	LogIns     logInVerbs     `cmd:"" name:"logins" help:"List where an account is logged in, or end a log-in."`
-	Keys       keyVerbs       `cmd:"" help:"List the access keys of an account for the object store, or create or revoke one."`
-	Jobs       jobVerbs       `cmd:"" help:"List the queues and jobs of an account, and mend what failed."`
-	Webhooks   webhookVerbs   `cmd:"" help:"Send the public events of all accounts to a server of yours."`
-	Bench      benchVerb      `cmd:"" help:"Measure the cluster under a small load."`
-	Bulk       bulkVerb       `cmd:"" help:"Take accounts, follows, posts and likes of another system."`
-	Export     exportVerb     `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
-	Insights   insightsVerb   `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
-	Backup     backupVerbs    `cmd:"" help:"Back up the cluster to a file."`
-	Restore    restoreVerb    `cmd:"" help:"Restore a backup into an empty cluster."`
-	Replica    replicaVerb    `cmd:"" help:"Keep what the cluster has in tables of a SQL database."`
-	Contexts   contextVerbs   `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
-	Config     configVerbs    `cmd:"" help:"Show the settings of a node."`
-	Version    versionVerb    `cmd:"" help:"Print the version of this program and of its formats."`
-	Completion completionVerb `cmd:"" help:"Print a completion script for your shell."`
-	Convert    convertVerb    `cmd:"" name:"convert-picture" hidden:"" help:"Convert a picture for a node."`
+	Run        nodeVerb         `cmd:"" name:"node" help:"Start a node."`
+	Status     statusVerb       `cmd:"" help:"Show whether the cluster is healthy and, if not, what to do."`
+	Top        topVerb          `cmd:"" help:"Show live throughput, latency, backlogs and hot keys."`
+	Doctor     doctorVerb       `cmd:"" help:"Look for problems, also for those that are only building up."`
+	Peers      peersVerb        `cmd:"" help:"List the nodes of the cluster."`
+	RTT        rttVerb          `cmd:"" name:"rtt" help:"Show the round-trip time between all nodes."`
+	Ring       ringVerbs        `cmd:"" help:"Show how the data is shared out, or plan a change."`
+	Partitions partitionsVerb   `cmd:"" help:"List the partitions and the nodes that store them."`
+	Locate     locateVerb       `cmd:"" help:"Show which nodes store an account, a post or a name."`
+	Explain    explainVerb      `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
+	Leave      leaveVerb        `cmd:"" help:"Remove a running node: move its data to the others, then stop it."`
+	Forget     forgetVerb       `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
+	Repair     repairVerb       `cmd:"" help:"Compare a node's data with the other nodes now."`
+	Token      tokenVerb        `cmd:"" help:"Print the operator token."`
+	Apps       applicationVerbs `cmd:"" name:"applications" help:"List the keys with which applications read the change feed, or create or revoke one."`
+	User       userVerbs        `cmd:"" help:"Moderate an account, give it a role, or help with its password."`
+	Report     reportVerbs      `cmd:"" help:"List and resolve what waits for moderators, or read the audit log."`
+	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words are kept out, and invite people."`
+	LogIns     logInVerbs       `cmd:"" name:"logins" help:"List where an account is logged in, or end a log-in."`
+	Keys       keyVerbs         `cmd:"" help:"List the access keys of an account for the object store, or create or revoke one."`
+	Jobs       jobVerbs         `cmd:"" help:"List the queues and jobs of an account, and mend what failed."`
+	Webhooks   webhookVerbs     `cmd:"" help:"Send the public events of all accounts to a server of yours."`
+	Bench      benchVerb        `cmd:"" help:"Measure the cluster under a small load."`
+	Bulk       bulkVerb         `cmd:"" help:"Take accounts, follows, posts and likes of another system."`
+	Export     exportVerb       `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
+	Insights   insightsVerb     `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
+	Backup     backupVerbs      `cmd:"" help:"Back up the cluster to a file."`
+	Restore    restoreVerb      `cmd:"" help:"Restore a backup into an empty cluster."`
+	Replica    replicaVerb      `cmd:"" help:"Keep what the cluster has in tables of a SQL database."`
+	Contexts   contextVerbs     `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
+	Config     configVerbs      `cmd:"" help:"Show the settings of a node."`
+	Version    versionVerb      `cmd:"" help:"Print the version of this program and of its formats."`
+	Completion completionVerb   `cmd:"" help:"Print a completion script for your shell."`
+	Convert    convertVerb      `cmd:"" name:"convert-picture" hidden:"" help:"Convert a picture for a node."`
 }
 
 // console holds what the verbs share: the cluster to ask, and how to print.

@@ -91,7 +91,7 @@ API and the console.
       http://127.0.0.1:7400/v1/cluster/repair
 
 A program that follows what happens needs no such power. Give it a key of its own, which only reads. It
-is not kept anywhere, so it cannot be taken back: it ends after --days, or with the cluster's secret.
+is made without asking a node: grapevine applications lists it from its first use, and revokes it.
 
   grapevine token --application warehouse --secret-file secret
   grapevine token --application website --public-only --days 30 --secret-file secret`
@@ -120,7 +120,7 @@ func (v *tokenVerb) key(secret config.Secret) (string, error) {
 		return "", errors.New("its key must be valid for a day at least")
 	}
 	return changes.NewKeys(secret.Key(changes.KeyPurpose)).Encode(changes.Key{
-		Application: v.Application, Public: v.PublicOnly, Until: time.Now().AddDate(0, 0, v.Days),
+		Application: v.Application, Public: v.PublicOnly, Issued: time.Now(), Until: time.Now().AddDate(0, 0, v.Days),
 	})
 }
 

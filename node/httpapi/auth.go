@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -73,10 +72,7 @@ func (x *exchange) authorize(need access) error {
 	case need == operator:
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "not the operator token of this cluster; `grapevine token --secret-file FILE` prints it")
 	case need == application:
-		var ok bool
-		if x.key, ok = x.api.ChangeKeys.Open(token, time.Now()); !ok {
-			return gateway.NewError(gateway.Unauthorized, "Authorization", "neither the operator token of this cluster nor a valid key of an application; `grapevine token --application NAME` prints one")
-		}
+		x.key, err = x.api.Applications.Authenticate(x.Request.Context(), token)
 	default:
 		x.who, err = x.Authenticate()
 	}

@@ -48,7 +48,7 @@ const changesText = "Tells of everything that users do, as the state to which it
 	"Send the last `cursor` as `after`, to any node, to go on where you were: also after nodes have failed, joined or left, and after a restore. Nothing is left out; the last lines may come again. " +
 	"After a pause of more than a day, or of very many changes, a part of the data comes anew: `reset` names its Span. Forget what you have of it; what there is of it follows.\n\n" +
 	"What happened to an account comes in its order, and an object never after a newer state of it. There is no order between accounts. Several changes of an object may come as one. " +
-	"`mark` comes when you have everything, every 15 s when nothing happens, and every second while you are behind. A client that reads nothing for 30 s is disconnected."
+	"`mark` comes when you have everything, every 15 s when nothing happens, and every second while you are behind. A client that reads nothing for 30 s is disconnected, and so is one whose key expires or is revoked."
 
 // changeRoutes registers the change feed. Like the stream, it bypasses huma, the timeout of
 // requests and the concurrency limit.
@@ -155,15 +155,23 @@ func (a *api) changes(x *exchange) error {
 // passChanges sends changes until either end closes the stream, or the reader has everything if
 // that is enough. A client that stops reading is not an error of the node.
 func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) error {
-	ctx := out.done()
-	for {
-		wait, cancel := context.WithTimeout(ctx, heartbeat)
+	ctx, patience := out.done(), heartbeat
+	if x.key != (changes.Key{}) {
+		patience = keyCheck
+	}
+	for written := time.Now(); ; {
+		wait, cancel := context.WithTimeout(ctx, patience)
 		lines, err := reader.Next(wait)
 		cancel()
 		switch {
 		case ctx.Err() != nil:
 			out.close("")
 			return nil
+		case x.keyEnded(ctx):
+			out.close("token")
+			return nil
+		case errors.Is(err, context.DeadlineExceeded) && time.Since(written) < heartbeat:
+			continue
 		case errors.Is(err, context.DeadlineExceeded):
 			lines = []social.Change{reader.Mark()}
 		case errors.Is(err, changes.ErrDraining):
@@ -177,11 +185,26 @@ func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) 
 			out.close("")
 			return nil
 		}
+		written = time.Now()
 		if last := lines[len(lines)-1]; once && isCurrent(last) {
 			out.close("done")
 			return nil
 		}
 	}
+}
+
+// keyCheck is how often an idle stream checks the key of its application, and how long that may take.
+const keyCheck = time.Second
+
+// keyEnded reports whether the key of the request's application has expired or was revoked. A stream
+// asks before it sends anything. While revocations cannot be read, it goes on.
+func (x *exchange) keyEnded(ctx context.Context) bool {
+	if x.key == (changes.Key{}) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), keyCheck) // no session of the client may delay it
+	defer cancel()
+	return social.KindOf(x.api.Applications.Check(ctx, x.key)) == social.Unauthenticated
 }
 
 // isCurrent reports whether a line says that the reader has everything.

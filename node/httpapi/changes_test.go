@@ -112,20 +112,37 @@ func TestTheChangeFeedHasTheFormatThatAClientAccepts(t *testing.T) {
 	}
 }
 
+// fakeApplications knows the keys gvapp_true and gvapp_false, which say whether they are public.
+type fakeApplications struct{ *world }
+
+var applicationKey = social.ApplicationKey{ID: "0a1b", Application: "warehouse", ExpiresAt: madeAt}
+
+func (fakeApplications) Authenticate(_ context.Context, key string) (changes.Key, error) {
+	if !strings.HasPrefix(key, "gvapp_") {
+		return changes.Key{}, social.Errorf(social.Unauthenticated, "no key")
+	}
+	return changes.Key{Application: "warehouse", Public: key == "gvapp_true"}, nil
+}
+func (fakeApplications) Check(context.Context, changes.Key) error { return nil }
+func (f fakeApplications) Create(ctx context.Context, _ social.NewApplicationKey) (social.ApplicationKey, error) {
+	return applicationKey, f.do(ctx, social.Identity{}, social.Cut{})
+}
+func (f fakeApplications) List(ctx context.Context) ([]social.ApplicationKey, error) {
+	return []social.ApplicationKey{applicationKey}, f.do(ctx, social.Identity{}, social.Cut{})
+}
+func (f fakeApplications) Revoke(ctx context.Context, _ social.KeyRevocation) ([]social.ApplicationKey, error) {
+	return f.List(ctx)
+}
+
 func TestAKeyOfAnApplicationOpensTheChangeFeedAndNothingElse(t *testing.T) {
 	t.Parallel()
-	keys := changes.NewKeys([]byte("a secret"))
-	a, w := newAPI(t, func(c *Config) { c.ChangeKeys = keys })
-	for _, public := range []bool{false, true} {
-		key, err := keys.Encode(changes.Key{Application: "warehouse", Public: public, Until: time.Now().Add(time.Hour)})
-		if err != nil {
-			t.Fatal(err)
-		}
+	a, w := newAPI(t, nil)
+	for key, public := range map[string]bool{"gvapp_false": false, "gvapp_true": true} {
 		rec := send(a, "GET", "/v1/changes?until=now", "", "Authorization", "Bearer "+key)
 		if rec.Code != http.StatusOK || w.followed.Public != public {
 			t.Errorf("public %t: %d, asked for %+v", public, rec.Code, w.followed)
 		}
-		for _, path := range []string{"/v1/cluster/backup?partitions=1", "/v1/timelines/home"} {
+		for _, path := range []string{"/v1/cluster/backup?partitions=1", "/v1/cluster/application-keys", "/v1/timelines/home"} {
 			if rec := send(a, "GET", path, "", "Authorization", "Bearer "+key); rec.Code != http.StatusUnauthorized {
 				t.Errorf("%s: %d", path, rec.Code)
 			}

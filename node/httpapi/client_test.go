@@ -46,6 +46,13 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			s, err := c.LogIn(ctx, "alice", "correct horse")
 			return got(err, s.Token == aliceToken && s.User == alice)
 		},
+		"application keys": func() error {
+			op := c.With(client.WithToken(opToken))
+			made, err1 := op.CreateApplicationKey(ctx, client.NewApplicationKey{Application: "warehouse"})
+			listed, err2 := op.ApplicationKeys(ctx)
+			revoked, err3 := op.RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID})
+			return got(errors.Join(err1, err2, err3), made.ID == "0a1b" && len(listed.Items) == 1 && len(revoked.Items) == 1)
+		},
 		"LogOut": func() error { return c.LogOut(ctx) },
 		"LogInAs": func() error {
 			_, err := c.LogInAs(ctx, client.Login{Username: "alice", Password: "correct horse", Device: "a phone"})

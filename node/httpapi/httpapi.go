@@ -19,7 +19,6 @@ import (
 
 	"grapevine/node/front/console"
 	"grapevine/node/front/gateway"
-	"grapevine/services/changes"
 )
 
 //go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent -update .
@@ -34,6 +33,7 @@ type Config struct {
 	Timelines     Timelines
 	Live          Live
 	Changes       ChangeFeed
+	Applications  Applications
 	Search        Search
 	Trends        Trends
 	Lists         Lists
@@ -55,8 +55,6 @@ type Config struct {
 	Gateway       *gateway.Gateway
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
-	// ChangeKeys checks the keys with which applications read the change feed.
-	ChangeKeys changes.Keys
 	// SealKey is the key, the same on all nodes, from which that of cursors and event ids is
 	// derived. Nil means a random one.
 	SealKey []byte
@@ -132,6 +130,7 @@ func (a *api) routes() {
 	a.streamRoutes()
 	a.changeRoutes()
 	a.groupRoutes()
+	a.applicationRoutes()
 	a.exportRoutes()
 	a.listRoutes()
 	a.notificationRoutes()

@@ -151,6 +151,8 @@ var bodies = map[string]any{
 	"set-notification-preferences": social.NotificationPreferences{Like: social.NotifyOff},
 	"create-access-key":            client.NewAccessKey{Description: "laptop"},
 	"acknowledge-changes":          client.Acknowledged{Cursor: "A"},
+	"create-application-key":       social.NewApplicationKey{Application: "warehouse"},
+	"revoke-application-keys":      social.KeyRevocation{ID: "0a1b"},
 	"create-webhook":               client.NewWebhook{URL: "https://example.com/hook", Events: []string{"like"}},
 	"update-webhook":               social.WebhookPatch{},
 	"add-job":                      client.NewJob{Payload: json.RawMessage(`{"a":1}`)},

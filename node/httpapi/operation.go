@@ -119,7 +119,7 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 			"account":     {Type: "http", Scheme: "bearer", Description: "The token of a log-in session."},
 			"worker":      {Type: "http", Scheme: "bearer", Description: "A token for one queue of jobs, from POST /v1/queues/{queue}/tokens."},
 			"operator":    {Type: "http", Scheme: "bearer", Description: "The operator token, printed by `grapevine token`."},
-			"application": {Type: "http", Scheme: "bearer", Description: "The key of an application, printed by `grapevine token --application NAME`."},
+			"application": {Type: "http", Scheme: "bearer", Description: "The key of an application, from `grapevine applications create NAME`."},
 		},
 		Parameters: map[string]*huma.Param{
 			"Session": {Name: client.HeaderSession, In: "header", Schema: text,

@@ -1,18 +1,21 @@
 package changes
 
 import (
+	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 	"unicode/utf8"
 )
 
 // Keys makes and checks the keys with which applications read the change feed. A key says itself
-// what it opens, so that every node knows it, and no node keeps it.
+// what it opens, so that it can be made without a node. Applications knows which are revoked.
 type Keys struct{ secret []byte }
 
 // KeyPurpose is for what the secret of Keys is derived from that of the cluster.
@@ -26,6 +29,17 @@ type Key struct {
 	Application string // for people
 	Public      bool   // it opens only what a visitor without a token may see
 	Until       time.Time
+	Issued      time.Time // zero in keys of earlier releases
+}
+
+// ID names a key without opening anything.
+func (k Key) ID() string {
+	return shortHash(fmt.Sprintf("%q %t %d %d", k.Application, k.Public, k.Until.Unix(), k.Issued.UnixMilli()))
+}
+
+func shortHash(s string) string {
+	sum := sha256.Sum256([]byte(s))
+	return hex.EncodeToString(sum[:10])
 }
 
 const (
@@ -35,9 +49,10 @@ const (
 	sumBytes       = 16
 )
 
-// Encode returns the text of a key. Its time is kept to the second.
+// Encode returns the text of a key. Until is kept to the second, and Issued to the millisecond. That
+// follows the name, behind a zero byte, so earlier releases take the key too.
 func (ks Keys) Encode(k Key) (string, error) {
-	if k.Application == "" || len(k.Application) > maxApplication || !utf8.ValidString(k.Application) {
+	if k.Application == "" || len(k.Application) > maxApplication || !utf8.ValidString(k.Application) || strings.Contains(k.Application, "\x00") {
 		return "", errors.New("the name of an application has 1 to 64 bytes")
 	}
 	b := []byte{keyVersion, 0}
@@ -46,6 +61,9 @@ func (ks Keys) Encode(k Key) (string, error) {
 	}
 	b = binary.BigEndian.AppendUint64(b, uint64(k.Until.Unix()))
 	b = append(b, k.Application...)
+	if !k.Issued.IsZero() {
+		b = binary.BigEndian.AppendUint64(append(b, 0), uint64(k.Issued.UnixMilli()))
+	}
 	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(b, ks.sum(b)...)), nil
 }
 
@@ -60,7 +78,11 @@ func (ks Keys) Open(text string, now time.Time) (Key, bool) {
 	if !hmac.Equal(sum, ks.sum(b)) || b[0] != keyVersion {
 		return Key{}, false
 	}
-	k := Key{Application: string(b[10:]), Public: b[1] == 1, Until: time.Unix(int64(binary.BigEndian.Uint64(b[2:])), 0)}
+	name, issued, _ := bytes.Cut(b[10:], []byte{0})
+	k := Key{Application: string(name), Public: b[1] == 1, Until: time.Unix(int64(binary.BigEndian.Uint64(b[2:])), 0)}
+	if len(issued) >= 8 {
+		k.Issued = time.UnixMilli(int64(binary.BigEndian.Uint64(issued)))
+	}
 	return k, now.Before(k.Until)
 }
 

@@ -10,7 +10,7 @@ import (
 func TestAKeyOpensWhatItSaysUntilItExpires(t *testing.T) {
 	t.Parallel()
 	keys, now := changes.NewKeys([]byte("a secret")), time.Unix(1_700_000_000, 0)
-	key := changes.Key{Application: "warehouse", Public: true, Until: now.Add(time.Hour)}
+	key := changes.Key{Application: "warehouse", Public: true, Until: now.Add(time.Hour), Issued: now}
 	text, err := keys.Encode(key)
 	if err != nil {
 		t.Fatal(err)

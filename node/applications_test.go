@@ -1,0 +1,78 @@
+package node_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/services/changes"
+)
+
+func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		ctx, keys := w.t.Context(), changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose))
+		earlier := func(name string, life time.Duration) string { // as earlier releases make them
+			return sure(keys.Encode(changes.Key{Application: name, Until: time.Now().Add(life)}))
+		}
+		// follow returns the reply of the feed once it has ended.
+		follow := func(node int, key, query string) <-chan *httptest.ResponseRecorder {
+			ended := make(chan *httptest.ResponseRecorder, 1)
+			r, reply := httptest.NewRequestWithContext(ctx, "GET", "/v1/changes"+query, nil), httptest.NewRecorder()
+			r.Header.Set("Authorization", "Bearer "+key)
+			go func() {
+				w.nodes[node].Handler().ServeHTTP(reply, r)
+				ended <- reply
+			}()
+			return ended
+		}
+		everywhere := func(key string, want int) {
+			w.t.Helper()
+			for node := range w.nodes {
+				if got := (<-follow(node, key, "?until=now")).Code; got != want {
+					w.t.Errorf("node %d answers %d, want %d", node, got, want)
+				}
+			}
+		}
+		listed := func() (all []string) {
+			for _, k := range sure(w.as(operator, 4).ApplicationKeys(ctx)).Items {
+				all = append(all, k.Application+map[bool]string{true: "-revoked"}[k.Revoked]+k.Key)
+			}
+			return all
+		}
+		made := sure(w.as(operator, 0).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "new"}))
+		used, unused, lost, brief := earlier("old", time.Hour), earlier("old", 2*time.Hour), earlier("lost", time.Hour), earlier("short", 20*time.Second)
+		expiring := follow(1, brief, "")
+		everywhere(used, http.StatusOK)
+		var streams []<-chan *httptest.ResponseRecorder
+		for node := range w.nodes {
+			streams = append(streams, follow(node, made.Key, ""), follow(node, used, ""))
+		}
+		w.says("ada", 0, "before")
+		w.same("[new old short]", listed())
+
+		w.refused(401, "operator")(w.as("mia", 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID}))
+		w.refused(404, "id")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: "new"}))
+		w.refused(422, "one of")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{}))
+		for node, r := range []client.KeyRevocation{{ID: made.ID}, {Application: "old"}, {Key: lost}} {
+			w.done(w.as(operator, node).RevokeApplicationKeys(ctx, r))
+		}
+		w.says("ada", 0, "afterwards")
+		for i, ended := range append(streams, expiring) {
+			if len(ended) == 0 {
+				w.t.Fatalf("stream %d is still open", i)
+			}
+			if got := (<-ended).Body.String(); i < len(streams) && (!strings.Contains(got, "before") || strings.Contains(got, "afterwards")) {
+				w.t.Errorf("stream %d had %s", i, got)
+			}
+		}
+		for _, key := range []string{made.Key, used, unused, lost} {
+			everywhere(key, http.StatusUnauthorized)
+		}
+		w.same("[lost-revoked new-revoked old-revoked]", listed())
+		everywhere(sure(w.as(operator, 3).CreateApplicationKey(ctx, client.NewApplicationKey{Application: "old"})).Key, http.StatusOK)
+	})
+}

@@ -1,0 +1,33 @@
+package client
+
+import (
+	"context"
+
+	"grapevine/services/social"
+)
+
+// The types of the keys with which applications read the change feed.
+type (
+	ApplicationKey    = social.ApplicationKey
+	NewApplicationKey = social.NewApplicationKey
+	KeyRevocation     = social.KeyRevocation
+)
+
+const applicationKeysPath = "/v1/cluster/application-keys"
+
+// CreateApplicationKey makes a key for the change feed. Only the reply has the key itself. It needs
+// the operator token.
+func (c *Client) CreateApplicationKey(ctx context.Context, in NewApplicationKey) (out ApplicationKey, err error) {
+	return out, c.call(ctx, "POST", applicationKeysPath, in, &out)
+}
+
+// ApplicationKeys lists the keys that the cluster has made or seen. It needs the operator token.
+func (c *Client) ApplicationKeys(ctx context.Context) (out social.Page[ApplicationKey], err error) {
+	return out, c.call(ctx, "GET", applicationKeysPath, nil, &out)
+}
+
+// RevokeApplicationKeys revokes keys on all nodes, and returns those of them that are known. It needs
+// the operator token.
+func (c *Client) RevokeApplicationKeys(ctx context.Context, in KeyRevocation) (out social.Page[ApplicationKey], err error) {
+	return out, c.call(ctx, "POST", applicationKeysPath+"/revoke", in, &out)
+}

@@ -1,0 +1,47 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"grapevine/services/changes"
+	"grapevine/services/social"
+)
+
+// Applications manages the keys with which applications read the change feed. Authenticate and
+// Check fail with Unauthenticated for a key that is not valid, or no longer.
+type Applications interface {
+	Authenticate(ctx context.Context, key string) (changes.Key, error)
+	Check(ctx context.Context, k changes.Key) error
+	Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error)
+	List(ctx context.Context) ([]social.ApplicationKey, error)
+	Revoke(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, error)
+}
+
+func (a *api) applicationRoutes() {
+	const path = "/v1/cluster/application-keys"
+	tags := []string{"changes"}
+	register(a, operator, huma.Operation{
+		OperationID: "create-application-key", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusCreated,
+		Summary: "Create a key with which an application reads the change feed; only this reply has it", Errors: []int{http.StatusInsufficientStorage},
+	}, func(ctx context.Context, in *struct{ Body social.NewApplicationKey }) (*bodyReply[social.ApplicationKey], error) {
+		return with(a.Applications.Create(ctx, in.Body))
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "list-application-keys", Method: http.MethodGet, Path: path, Tags: tags,
+		Summary:     "List the keys of applications that have not expired",
+		Description: "A key that `grapevine token --application` printed, in any release, is listed from its first use. At most 1,000 are listed.",
+	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.ApplicationKey], error) {
+		return whole(a.Applications.List(ctx))
+	})
+	register(a, operator, huma.Operation{
+		OperationID: "revoke-application-keys", Method: http.MethodPost, Path: path + "/revoke", Tags: tags,
+		Summary:     "Revoke a key, or all keys of an application, on all nodes",
+		Description: "Streams that are open with a revoked key get nothing more, and end within a second. The reply lists the revoked keys that are known. While a node runs an earlier release, which would take them still, it is a 503.",
+		Errors:      []int{http.StatusNotFound, http.StatusInsufficientStorage},
+	}, func(ctx context.Context, in *struct{ Body social.KeyRevocation }) (*pageReply[social.ApplicationKey], error) {
+		return whole(a.Applications.Revoke(ctx, in.Body))
+	})
+}

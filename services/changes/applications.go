@@ -1,0 +1,211 @@
+package changes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// maxKeys bounds the keys that are listed.
+const maxKeys = 1000
+
+// Applications creates, lists, checks and revokes the keys of applications. A key that was made
+// without a node, or by an earlier release, is listed from its first use. All fields are required.
+// It is safe for concurrent use.
+type Applications struct {
+	Keys Keys
+	Rows store.Rows
+	// Upgrading reports whether some node runs a build that would take a revoked key.
+	Upgrading func() bool
+	Now       func() time.Time
+}
+
+var (
+	errNoKey      = social.Errorf(social.Unauthenticated, "neither the operator token of this cluster nor a valid key of an application; `grapevine applications create NAME` makes one")
+	errKeyRevoked = social.Errorf(social.Unauthenticated, "the key was revoked or has expired; `grapevine applications create NAME` makes another")
+)
+
+// Authenticate returns what a key opens. It fails with Unauthenticated unless the key is valid, and
+// with the store's error if revocations cannot be read.
+func (a *Applications) Authenticate(ctx context.Context, text string) (Key, error) {
+	k, ok := a.Keys.Open(text, a.Now())
+	if !ok {
+		return Key{}, errNoKey
+	}
+	d := describe(k)
+	rows, err := schema.Surely(ctx, a.Rows, append(revocationsOf(d), schema.ApplicationKey(schema.KeyKnown, d.ID))...)
+	if err != nil {
+		return Key{}, fmt.Errorf("check the key of %s: %w", k.Application, err)
+	}
+	if isRevoked(d, rows) {
+		return Key{}, errKeyRevoked
+	}
+	if !rows[2].Exists() {
+		// The key is good without being listed, and the next use tries again. The write is no part
+		// of the client's session.
+		_ = a.record(store.WithRequest(ctx, &store.Request{}), d)
+	}
+	return k, nil
+}
+
+// Check fails with Unauthenticated if a key that Authenticate took has since expired or been revoked.
+func (a *Applications) Check(ctx context.Context, k Key) error {
+	if !a.Now().Before(k.Until) {
+		return errKeyRevoked
+	}
+	d := describe(k)
+	rows, err := a.Rows.GetMany(ctx, revocationsOf(d))
+	if err == nil && isRevoked(d, rows) {
+		err = errKeyRevoked
+	}
+	return err
+}
+
+func describe(k Key) social.ApplicationKey {
+	d := social.ApplicationKey{ID: k.ID(), Application: k.Application, PublicOnly: k.Public, ExpiresAt: k.Until.UTC()}
+	if !k.Issued.IsZero() {
+		d.CreatedAt = new(k.Issued.UTC())
+	}
+	return d
+}
+
+// revocationsOf returns the rows that may revoke a key: its own, and that of its application.
+func revocationsOf(d social.ApplicationKey) []store.Key {
+	return []store.Key{schema.ApplicationKey(schema.KeyRevoked, d.ID), schema.ApplicationKey(schema.KeysRevoked, shortHash(d.Application))}
+}
+
+// isRevoked reads the rows of revocationsOf.
+func isRevoked(d social.ApplicationKey, rows []crdt.Row) bool {
+	return rows[0].Exists() || slices.ContainsFunc(rows[1].Births, func(b crdt.Birth) bool {
+		var upTo time.Time
+		return d.CreatedAt == nil || upTo.UnmarshalJSON(b.Value) != nil || !d.CreatedAt.After(upTo)
+	})
+}
+
+// Create makes a key. Only its result has the key's text.
+func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
+	now := a.Now().Truncate(time.Millisecond)
+	k := Key{Application: n.Application, Public: n.PublicOnly, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
+	text, err := a.Keys.Encode(k)
+	if err != nil {
+		return social.ApplicationKey{}, social.InvalidField("application", "must be a name of 1 to %d bytes", maxApplication)
+	}
+	d := describe(k)
+	err = a.record(ctx, d)
+	d.Key = text
+	return d, err
+}
+
+// record lists a key, and removes the rows of those that have expired.
+func (a *Applications) record(ctx context.Context, d social.ApplicationKey) error {
+	known, err := a.known(ctx)
+	if err != nil {
+		return err
+	}
+	ms := []store.Mutation{listing(d)}
+	for _, old := range known {
+		// A day later, so that no node whose clock is slow takes a revoked key again.
+		if a.Now().Sub(old.ExpiresAt) > 24*time.Hour {
+			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove}, store.Mutation{Key: revocationsOf(old)[0], Op: store.Remove})
+		}
+	}
+	return schema.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms})
+}
+
+func listing(d social.ApplicationKey) store.Mutation {
+	return store.Mutation{Key: schema.ApplicationKey(schema.KeyKnown, d.ID), Op: store.Put, Value: schema.Document(d)}
+}
+
+// known returns the keys that the cluster has made or seen.
+func (a *Applications) known(ctx context.Context) ([]social.ApplicationKey, error) {
+	first := schema.ApplicationKey(schema.KeyKnown, "")
+	entries, err := a.Rows.Scan(ctx, store.Range{Slot: first.Slot, Family: first.Family, Prefix: first.Sort, Limit: maxKeys})
+	if err != nil {
+		return nil, fmt.Errorf("list the keys of applications: %w", err)
+	}
+	all := make([]social.ApplicationKey, len(entries))
+	for i, e := range entries {
+		if all[i], err = schema.DecodeDocument[social.ApplicationKey](e.Row); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// List returns the known keys that have not expired, by application and expiry.
+func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error) {
+	all, err := a.known(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all = slices.DeleteFunc(all, func(d social.ApplicationKey) bool { return !a.Now().Before(d.ExpiresAt) })
+	var keys []store.Key
+	for _, d := range all {
+		keys = append(keys, revocationsOf(d)...)
+	}
+	rows, err := a.Rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read the revocations of keys: %w", err)
+	}
+	for i := range all {
+		all[i].Revoked = isRevoked(all[i], rows[2*i:])
+	}
+	slices.SortFunc(all, func(x, y social.ApplicationKey) int {
+		return cmp.Or(strings.Compare(x.Application, y.Application), x.ExpiresAt.Compare(y.ExpiresAt), strings.Compare(x.ID, y.ID))
+	})
+	return all, nil
+}
+
+// Revoke revokes keys, and returns those of them that are known. When it returns, all owners in
+// reach have the revocation.
+func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, error) {
+	revoked, ms, err := a.named(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if a.Upgrading() {
+		return nil, social.ErrUpgrading
+	}
+	for i := range revoked {
+		revoked[i].Revoked = true
+		ms = append(ms, store.Mutation{Key: revocationsOf(revoked[i])[0], Op: store.Put, Value: schema.Document(a.Now())})
+	}
+	if err := schema.WriteEverywhere(ctx, a.Rows, store.Write{Mutations: ms}); err != nil {
+		return nil, fmt.Errorf("revoke keys: %w", err)
+	}
+	return revoked, nil
+}
+
+// named returns the known keys that a revocation names, and what it writes besides their own rows.
+func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, []store.Mutation, error) {
+	if len(slices.DeleteFunc([]string{r.ID, r.Key, r.Application}, func(s string) bool { return s == "" })) != 1 {
+		return nil, nil, social.InvalidField("id", "give exactly one of id, key and application")
+	}
+	if r.Key != "" {
+		k, ok := a.Keys.Open(strings.TrimSpace(r.Key), a.Now())
+		if !ok {
+			return nil, nil, social.InvalidField("key", "is no key of this cluster, or has expired; copy all of it")
+		}
+		return []social.ApplicationKey{describe(k)}, []store.Mutation{listing(describe(k))}, nil
+	}
+	all, err := a.known(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	all = slices.DeleteFunc(all, func(d social.ApplicationKey) bool { return d.ID != r.ID && d.Application != r.Application })
+	if r.Application != "" {
+		return all, []store.Mutation{{Key: schema.ApplicationKey(schema.KeysRevoked, shortHash(r.Application)), Op: store.Put, Value: schema.Document(a.Now())}}, nil
+	}
+	if len(all) == 0 {
+		return nil, nil, social.Errorf(social.NotFound, "no key has the id %.40q", r.ID)
+	}
+	return all, nil, nil
+}
