@@ -85,7 +85,7 @@ var boundaries = []boundary{
 	{"github.com/miekg/...", []string{"node/front/dns"}, false,
 		"one package knows DNS; the others know addresses of nodes"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
-		"services write letters, and do not know how they travel"},
+		"services write messages, and do not know how they travel"},
 	{"modernc.org/...", []string{"node/export/sqlreplica"}, false,
 		"one package writes to databases of others; a cluster itself needs none"},
 	{"github.com/danielgtaylor/huma/...", []string{"node/httpapi"}, false,

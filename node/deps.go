@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -80,6 +81,8 @@ type Deps struct {
 	HashCost users.Cost
 	// Webhooks delivers to webhooks; nil means over HTTP.
 	Webhooks webhooks.Sender
+	// DialMail connects to the SMTP server; nil means over TCP.
+	DialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	// Web reads the pages that posts link to; nil means over HTTP, if the configuration has it so.
 	Web previews.Web
 	// PushLimit is the number of followers up to which an author's posts are written to

@@ -22,6 +22,7 @@ import (
 	"grapevine/node/httpapi"
 	"grapevine/node/ops/operator"
 	"grapevine/node/ops/trace"
+	"grapevine/node/outbound/mail"
 	"grapevine/node/routing"
 	"grapevine/p2p"
 	"grapevine/services/bulk"
@@ -39,6 +40,7 @@ import (
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
+	"grapevine/services/social"
 	"grapevine/services/takeout"
 	"grapevine/services/timeline"
 	"grapevine/services/users"
@@ -72,6 +74,7 @@ type Node struct {
 	fanout  *fanout.Worker
 	objects *objects.Service
 	jobs    *jobs.Service
+	mail    *mail.Service
 	live    *live.Service
 	changes *changes.Service
 	logIns  p2p.Topic
@@ -121,13 +124,17 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	mixed, rules := n.mixed(), &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now}
-	letters, err := n.startMail()
+	broker := n.startJobs(metrics)
+	var accounts *users.Service // it sends mail, and makes the messages of resets
+	err := n.startMail(func(ctx context.Context, username, address string) ([]social.MailMessage, error) {
+		return accounts.ResetMessages(ctx, username, address)
+	})
 	if err != nil {
 		return err
 	}
-	accounts, err := users.New(users.Config{
+	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Mixed: mixed, Ended: n.logInEnded,
-		HashCost: n.deps.HashCost, Policy: rules, Mail: letters,
+		HashCost: n.deps.HashCost, Policy: rules, Mail: n.mail,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
@@ -167,9 +174,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	kept := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
 	archives := takeout.New(accounts, texts, relations, kept, uploads, n.deps.Now)
-	broker := n.startJobs(metrics)
 	moderators := &moderation.Service{
-		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Mail: letters, Ended: n.logInEnded, Mixed: mixed, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Mail: n.mail, Ended: n.logInEnded, Mixed: mixed, Now: n.deps.Now,
 	}
 	later := n.startOwnJobs(broker, texts, archives, moderators)
 	feed, err := n.startChanges(metrics)

@@ -37,9 +37,9 @@ func TestALostPasswordIsSetWithACodeFromTheConfirmedAddress(t *testing.T) {
 
 		w.same("true", ask(client.LostPassword{Email: "ADA@example.org"}) == unknown)
 		ask(client.LostPassword{Username: "@Ada"})
-		letters := w.mailed()
-		w.done(anybody.ResetPassword(ctx, strings.ToLower(letters[0].Code)+" ", "another password"))
-		for _, l := range letters[:2] {
+		messages := w.mailed()
+		w.done(anybody.ResetPassword(ctx, strings.ToLower(messages[0].Code)+" ", "another password"))
+		for _, l := range messages[:2] {
 			noCode(w.as(visitor, 2).ResetPassword(ctx, l.Code, "a third password"))
 		}
 		w.refused(401, "")(ada.CurrentSession(ctx))

@@ -35,6 +35,8 @@ type simulation struct {
 	depot func(node int) archive.Depot // of scheduled backups; nil for none
 	// outdated has the ids of the nodes that pass for an earlier release.
 	outdated sync.Map
+	// configure, if set, adjusts the nodes that start from then on.
+	configure func(*config.Config, *node.Deps)
 }
 
 type simulated struct {
@@ -101,6 +103,9 @@ func (s *simulation) start(i int) {
 	}
 	if s.depot != nil {
 		deps.Depot, cfg.BackupEvery, cfg.BackupKeep = s.depot(i), backupEvery, 3
+	}
+	if s.configure != nil {
+		s.configure(&cfg, &deps)
 	}
 	var err error
 	n.Node, err = node.Assemble(cfg, deps, slog.New(slog.NewJSONHandler(&s.mail, &slog.HandlerOptions{Level: slog.LevelWarn})))

@@ -124,26 +124,26 @@ func (w *town) says(name string, node int, text string) string {
 
 // mailbox reads the e-mail in the logs of nodes.
 type mailbox struct {
-	mu      sync.Mutex
-	letters []letter
+	mu       sync.Mutex
+	messages []mailMessage
 }
 
-type letter struct{ To, Code, Text string }
+type mailMessage struct{ To, Code, Text string }
 
 func (m *mailbox) Write(line []byte) (int, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if l := (letter{}); json.Unmarshal(line, &l) == nil && l.Text != "" {
-		m.letters = append(m.letters, l)
+	if l := (mailMessage{}); json.Unmarshal(line, &l) == nil && l.Text != "" {
+		m.messages = append(m.messages, l)
 	}
 	return len(line), nil
 }
 
-// mailed returns the letters since the last call.
-func (w *town) mailed() (letters []letter) {
+// mailed returns the messages since the last call.
+func (w *town) mailed() (messages []mailMessage) {
 	w.rest()
 	w.mail.mu.Lock()
 	defer w.mail.mu.Unlock()
-	letters, w.mail.letters = w.mail.letters, nil
-	return letters
+	messages, w.mail.messages = w.mail.messages, nil
+	return messages
 }

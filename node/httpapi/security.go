@@ -80,6 +80,7 @@ func (a *api) recoveryRoutes() {
 		OperationID: "ask-for-reset", Method: http.MethodPost, Path: "/v1/password-resets", Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary:     "Have a code for a new password sent to the confirmed address of an account",
 		Description: "The reply is the same whether or not there is such an account or address. The code is good for an hour.",
+		Errors:      []int{http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body client.LostPassword }) (*struct{}, error) {
 		return nil, a.Security.AskForReset(ctx, in.Body.Username, in.Body.Email)
 	})

@@ -126,8 +126,8 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // else it lapses
 	}
 	if told && m.address != "" {
-		letter := social.Letter{Template: social.LetterModerated, To: m.address, Username: a.Username, Action: a.Action, Reason: a.Reason}
-		_ = s.Mail.Send(func(context.Context) ([]social.Letter, error) { return []social.Letter{letter}, nil }) // the notice says the same
+		message := social.MailMessage{Template: social.MailModerated, To: m.address, Username: a.Username, Action: a.Action, Reason: a.Reason}
+		_ = s.Mail.Send(ctx, message) // the notice says the same
 	}
 	return nil
 }

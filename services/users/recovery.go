@@ -25,12 +25,10 @@ const (
 
 // Mail sends e-mail.
 type Mail interface {
-	// Send has the letters sent that write returns when it is called later, or fails with Overloaded.
-	Send(write func(context.Context) ([]social.Letter, error)) error
-}
-
-func (s *Service) send(l social.Letter) error {
-	return s.mail.Send(func(context.Context) ([]social.Letter, error) { return []social.Letter{l}, nil })
+	// Send has a message sent.
+	Send(ctx context.Context, m social.MailMessage) error
+	// SendReset has the messages sent that ResetMessages returns when it is called later.
+	SendReset(ctx context.Context, username, address string) error
 }
 
 // maxAddress bounds the bytes of an e-mail address (RFC 5321).
@@ -70,7 +68,7 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 		return err
 	}
 	code := s.newCode(a, confirming, s.now().Add(codeLife))
-	return s.send(social.Letter{Template: social.LetterConfirm, To: a.NewEmail, Username: a.user.Username, Code: code, Path: "/#/confirm/" + code})
+	return s.mail.Send(ctx, social.MailMessage{Template: social.MailConfirm, To: a.NewEmail, Username: a.user.Username, Code: code, Path: "/#/confirm/" + code})
 }
 
 // ConfirmEmail takes a code of SetEmail.
@@ -115,19 +113,22 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 	if err := s.limitMail(ctx, "to "+username+strings.ToLower(address)); err != nil {
 		return err
 	}
-	return s.mail.Send(func(ctx context.Context) (letters []social.Letter, _ error) {
-		accounts, err := s.addressees(schema.Everyone(ctx), username, address)
-		for _, a := range accounts {
-			if a.Email != "" && (address == "" || strings.EqualFold(a.Email, address)) {
-				code := s.resetCode(a, resetting, mailedLife)
-				letters = append(letters, social.Letter{Template: social.LetterReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL})
-			}
+	return s.mail.SendReset(ctx, username, address)
+}
+
+// ResetMessages returns the e-mail that a request of AskForReset leads to, with new codes.
+func (s *Service) ResetMessages(ctx context.Context, username, address string) (messages []social.MailMessage, _ error) {
+	accounts, err := s.addressees(schema.Everyone(ctx), username, address)
+	for _, a := range accounts {
+		if a.Email != "" && (address == "" || strings.EqualFold(a.Email, address)) {
+			code := s.resetCode(a, resetting, mailedLife)
+			messages = append(messages, social.MailMessage{Template: social.MailReset, To: a.Email, Username: a.user.Username, Code: code.Code, Path: code.URL})
 		}
-		if social.KindOf(err) == social.NotFound {
-			err = nil
-		}
-		return letters, err
-	})
+	}
+	if social.KindOf(err) == social.NotFound {
+		err = nil
+	}
+	return messages, err
 }
 
 // addressees returns the account with a username or, without one, those that have had an address.

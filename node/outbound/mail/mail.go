@@ -1,44 +1,41 @@
-// Package mail sends a node's e-mail through an SMTP server or, without one, writes it to the log.
+// Package mail sends the cluster's e-mail through an SMTP server or, without one, writes it to the log.
 //
-// Letters wait in memory: they have codes that open accounts, which are not to lie in backups, and
-// whoever gets none asks again.
+// Mail waits in a job queue, so it outlives the node that took it. Messages have codes that open
+// accounts. So the queue belongs to no account, which keeps it out of the job routes, and payloads
+// are encrypted with a key of the cluster, which no backup has.
 package mail
 
 import (
 	"context"
-	"embed"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net"
-	"net/url"
-	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
-	"sync"
 	"text/template"
 	"time"
 
-	gomail "github.com/wneessen/go-mail"
-
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
+	"grapevine/store"
 )
-
-//go:embed templates
-var templates embed.FS
 
 const (
-	maxWaiting  = 1024
-	senders     = 4
-	attempts    = 4
-	firstPause  = 2 * time.Second // it grows fourfold
-	attemptTime = 20 * time.Second
+	attempts = 10 // with the pauses of services/jobs, over about three hours
+	// maxAge ends mail that waited too long, or came back with a backup.
+	maxAge = 24 * time.Hour
+	// maxLocal bounds the tasks that wait in memory.
+	maxLocal = 1024
 )
 
-// Config says how mail is sent. Only Log is required.
+// Jobs is what the service needs of services/jobs.
+type Jobs interface {
+	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
+}
+
+// Config says how mail is sent. The fields from Key on are required.
 type Config struct {
 	// Server is smtp://USER@HOST:PORT, which needs STARTTLS unless it is local and has no USER, or
 	// smtps://USER@HOST:PORT for TLS from the start.
@@ -46,165 +43,179 @@ type Config struct {
 	PasswordFile string
 	From         string
 	Templates    string // a directory whose files replace those built in
-	PublicURL    string // where people open the console; without it, letters have codes and no links
-	Log          *slog.Logger
+	PublicURL    string // where people open the console; without it, messages have codes and no links
+	// Dial connects to the server; nil means over TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+	Key  []byte // 32 bytes, the same on all nodes
+	Jobs Jobs
+	// Resets returns the messages that a request of SendReset leads to.
+	Resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)
+	// Upgrading reports whether some node runs a build that would leave the queue's jobs waiting.
+	Upgrading func() bool
+	Now       func() time.Time
+	Log       *slog.Logger
 }
 
-// Office sends letters. It is safe for concurrent use.
-type Office struct {
+// Service sends e-mail. It is safe for concurrent use.
+type Service struct {
 	cfg       Config
-	client    *gomail.Client // nil without a server
+	server    *server // nil if mail is logged
 	templates map[string]*template.Template
-	waiting   chan func(context.Context) ([]social.Letter, error)
+	cipher    cipher.AEAD
+	local     chan task
 }
 
-// New returns an Office, which sends nothing before Run. It fails if a file or a template is unfit.
-func New(cfg Config) (o *Office, err error) {
-	o = &Office{cfg: cfg, templates: map[string]*template.Template{}, waiting: make(chan func(context.Context) ([]social.Letter, error), maxWaiting)}
-	for _, name := range []string{social.LetterConfirm, social.LetterReset, social.LetterModerated} {
-		if err := o.load(name); err != nil {
+// task is the payload of a job: a message to send or, without one, a request for a reset.
+type task struct {
+	ID       string
+	At       time.Time
+	Message  *social.MailMessage `json:",omitempty"`
+	Username string              `json:",omitempty"`
+	Address  string              `json:",omitempty"`
+}
+
+// New returns the service. It fails if a file or a template cannot be used.
+func New(cfg Config) (*Service, error) {
+	s := &Service{cfg: cfg, templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
+	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated} {
+		if err := s.load(name); err != nil {
 			return nil, fmt.Errorf("the template %s.txt: %w; mend it, or leave out --mail-templates", name, err)
 		}
 	}
+	block, err := aes.NewCipher(cfg.Key)
+	if err == nil {
+		s.cipher, err = cipher.NewGCMWithRandomNonce(block)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the key of mail: %w", err)
+	}
 	if cfg.Server != "" {
-		if o.client, err = connect(cfg); err != nil {
+		if s.server, err = newServer(cfg); err != nil {
 			return nil, fmt.Errorf("%w; mend --smtp or --smtp-password-file", err)
 		}
 	}
-	return o, nil
+	return s, nil
 }
 
-func (o *Office) load(name string) error {
-	source, err := templates.ReadFile("templates/" + name + ".txt")
-	if dir := o.cfg.Templates; dir != "" {
-		if own, unread := os.ReadFile(filepath.Join(dir, name+".txt")); errors.Is(unread, fs.ErrNotExist) {
-			_, err = os.Stat(dir)
-		} else {
-			source, err = text.SavedBytes(own), unread
-		}
-	}
-	if err == nil {
-		o.templates[name], err = template.New(name).Parse(text.Lines(string(source)))
-	}
-	if err == nil {
-		_, _, err = o.render(social.Letter{Template: name})
-	}
-	return err
+// Send has a message sent.
+func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
+	return s.submit(ctx, task{Message: &m})
 }
 
-func connect(cfg Config) (*gomail.Client, error) {
-	u, err := url.Parse(cfg.Server)
-	if err != nil {
-		return nil, err
-	}
-	port, security := gomail.DefaultPortTLS, gomail.WithTLSPolicy(gomail.TLSMandatory)
-	switch {
-	case u.Scheme == "smtps":
-		port, security = gomail.DefaultPortSSL, gomail.WithSSL()
-	case u.User == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()):
-		port, security = gomail.DefaultPort, gomail.WithTLSPolicy(gomail.NoTLS)
-	}
-	if n, err := strconv.Atoi(u.Port()); err == nil {
-		port = n
-	}
-	options := []gomail.Option{security, gomail.WithPort(port), gomail.WithTimeout(attemptTime)}
-	if u.User != nil {
-		password, err := os.ReadFile(cfg.PasswordFile)
-		if err != nil {
-			return nil, err
-		}
-		options = append(options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover),
-			gomail.WithUsername(u.User.Username()), gomail.WithPassword(strings.TrimSpace(string(text.SavedBytes(password)))))
-	}
-	return gomail.NewClient(u.Hostname(), options...)
+// SendReset has the messages of Config.Resets sent. That is called later, so the caller cannot tell
+// whether there are any.
+func (s *Service) SendReset(ctx context.Context, username, address string) error {
+	return s.submit(ctx, task{Username: username, Address: address})
 }
 
-// render fills in the template of a letter, whose first line is the subject.
-func (o *Office) render(l social.Letter) (subject, body string, err error) {
-	data := struct {
-		social.Letter
-		URL string
-	}{Letter: l}
-	if o.cfg.PublicURL != "" {
-		data.URL = strings.TrimSuffix(o.cfg.PublicURL, "/") + l.Path
+// submit queues a task. This node does it itself if mail is only logged, and during an upgrade.
+func (s *Service) submit(ctx context.Context, t task) error {
+	t.ID, t.At = rand.Text(), s.cfg.Now()
+	if s.server != nil && !s.cfg.Upgrading() {
+		return s.enqueue(ctx, t, "")
 	}
-	var b strings.Builder
-	err = o.templates[l.Template].Execute(&b, data)
-	subject, body, _ = strings.Cut(b.String(), "\n")
-	return subject, strings.TrimSpace(body) + "\n", err
-}
-
-// Send has the letters sent that write returns when it is called later, or fails with Overloaded.
-func (o *Office) Send(write func(context.Context) ([]social.Letter, error)) error {
 	select {
-	case o.waiting <- write:
+	case s.local <- t:
 		return nil
 	default:
 		return social.Errorf(social.Overloaded, "too much mail waits to be sent; try again later")
 	}
 }
 
-// Run sends until ctx ends.
-func (o *Office) Run(ctx context.Context) {
-	var running sync.WaitGroup
-	defer running.Wait()
-	for range senders {
-		running.Go(func() {
-			for {
-				select {
-				case <-ctx.Done():
-					return
-				case write := <-o.waiting:
-					var letters []social.Letter
-					o.try(ctx, func(ctx context.Context) (err error) {
-						letters, err = write(ctx)
-						return err
-					})
-					for _, l := range letters {
-						o.try(ctx, func(ctx context.Context) error { return o.deliver(ctx, l) })
-					}
-				}
-			}
-		})
-	}
-}
-
-// try calls do until it succeeds, the server refuses for good, or the attempts are used up.
-func (o *Office) try(ctx context.Context, do func(context.Context) error) {
-	for n, pause := 1, firstPause; ctx.Err() == nil; n, pause = n+1, 4*pause {
-		attempt, cancel := context.WithTimeout(ctx, attemptTime)
-		err := do(attempt)
-		cancel()
-		if err == nil {
-			return
-		}
-		if refusal, ok := errors.AsType[*gomail.SendError](err); n == attempts || ok && refusal.ErrorCode() >= 500 {
-			o.cfg.Log.Error("an e-mail was not sent", "attempts", n, "error", err)
-			return
-		}
-		o.cfg.Log.Warn("an e-mail is sent later", "in", pause, "error", err)
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
-	}
-}
-
-func (o *Office) deliver(ctx context.Context, l social.Letter) error {
-	subject, body, err := o.render(l)
+// enqueue makes a job of a task; once is its idempotency key, if it needs one.
+func (s *Service) enqueue(ctx context.Context, t task, once string) error {
+	plain, err := json.Marshal(t)
 	if err != nil {
+		return fmt.Errorf("encode an e-mail: %w", err)
+	}
+	job := social.NewJob{Queue: social.MailQueue, MaxAttempts: attempts, Once: once}
+	if job.Payload, err = json.Marshal(s.cipher.Seal(nil, nil, plain, nil)); err != nil {
+		return fmt.Errorf("encode an e-mail: %w", err)
+	}
+	// The write stays out of the client's session, whose token would tell how much mail was queued
+	// between two requests, and so whether an address has an account.
+	_, err = s.cfg.Jobs.Order(store.WithRequest(ctx, &store.Request{}), social.Identity{User: social.Operators}, job, nil)
+	return err
+}
+
+// Work does a job of social.MailQueue.
+func (s *Service) Work(ctx context.Context, _ social.Identity, job social.LeasedJob) (any, error) {
+	t, err := s.decrypt(job.Payload)
+	switch {
+	case err != nil:
+		err = fmt.Errorf("%w: it was queued with another cluster secret: %w", errRefused, err)
+	case s.cfg.Now().Sub(t.At) > maxAge:
+		err = fmt.Errorf("%w: it is more than a day old", errRefused)
+	default:
+		// Each message of a reset is a job, so that the failure of one repeats no other.
+		err = s.do(ctx, t, func(m task) error { return s.enqueue(ctx, m, m.ID) })
+	}
+	if errors.Is(err, errRefused) || err != nil && job.Attempt >= attempts {
+		s.cfg.Log.Error("an e-mail was not sent", "attempts", job.Attempt, "error", err)
+		err = social.Errorf(social.Invalid, "not sent; the log of a node says why") // the cause may name the address
+	}
+	return nil, err
+}
+
+func (s *Service) decrypt(payload json.RawMessage) (t task, _ error) {
+	var sealed []byte
+	if err := json.Unmarshal(payload, &sealed); err != nil {
+		return t, err
+	}
+	plain, err := s.cipher.Open(nil, nil, sealed, nil)
+	if err != nil {
+		return t, err
+	}
+	return t, json.Unmarshal(plain, &t)
+}
+
+// Run does the tasks that submit left to this node, until ctx ends. Those that fail go to the queue.
+func (s *Service) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case t := <-s.local:
+			if err := s.try(ctx, t); err != nil && ctx.Err() == nil {
+				s.cfg.Log.Error("an e-mail was not sent", "error", err)
+			}
+		}
+	}
+}
+
+func (s *Service) try(ctx context.Context, t task) error {
+	attempt, cancel := context.WithTimeout(ctx, attemptTime)
+	defer cancel()
+	err := s.do(attempt, t, func(m task) error { return s.try(ctx, m) })
+	if err == nil || errors.Is(err, errRefused) {
 		return err
 	}
-	if o.client == nil {
-		o.cfg.Log.Warn("an e-mail is logged, since --smtp is not set", "to", l.To, "subject", subject, "code", l.Code, "text", body)
+	queueing, cancel := context.WithTimeout(ctx, attemptTime)
+	defer cancel()
+	return s.enqueue(queueing, t, t.ID)
+}
+
+// do sends the message of a task, or passes each message of a reset to next.
+func (s *Service) do(ctx context.Context, t task, next func(task) error) error {
+	if t.Message != nil {
+		return s.deliver(ctx, t.ID, *t.Message)
+	}
+	messages, err := s.cfg.Resets(ctx, t.Username, t.Address)
+	for _, m := range messages {
+		err = errors.Join(err, next(task{ID: t.ID + "." + m.Username, At: t.At, Message: &m}))
+	}
+	return err
+}
+
+func (s *Service) deliver(ctx context.Context, id string, m social.MailMessage) error {
+	subject, body, err := s.render(m)
+	if err != nil {
+		return errors.Join(errRefused, err)
+	}
+	if s.server == nil {
+		s.cfg.Log.Warn("an e-mail is logged, since --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
 		return nil
 	}
-	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	if err := errors.Join(m.From(o.cfg.From), m.To(l.To)); err != nil {
-		return err
-	}
-	m.Subject(subject)
-	m.SetGenHeader("Auto-Submitted", "auto-generated")
-	m.SetBodyString(gomail.TypeTextPlain, body)
-	return o.client.DialAndSendWithContext(ctx, m)
+	return s.server.send(ctx, id, m.To, subject, body)
 }

@@ -1,7 +1,11 @@
 package mail_test
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
 	"io"
 	"log/slog"
 	"mime"
@@ -11,89 +15,213 @@ import (
 	"net/textproto"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"grapevine/node/outbound/mail"
 	"grapevine/services/social"
 )
 
-// receive answers one connection as an SMTP server, and returns the message that it was given.
-func receive(t *testing.T, l net.Listener, greeting string) (message string) {
-	conn, err := l.Accept()
-	if err != nil {
-		t.Fatal(err)
+// world is a service with its job queue and its SMTP server.
+type world struct {
+	*mail.Service
+	jobs      []social.NewJob
+	upgrading bool
+
+	replies  map[string]string // by command, instead of the usual ones; "" hangs up
+	commands []string
+	messages []string
+}
+
+func (w *world) Order(_ context.Context, _ social.Identity, job social.NewJob, _ []string) (social.Job, error) {
+	if job.Once == "" || !slices.ContainsFunc(w.jobs, func(j social.NewJob) bool { return j.Once == job.Once }) {
+		w.jobs = append(w.jobs, job)
 	}
+	return social.Job{}, nil
+}
+
+// serve answers one connection.
+func (w *world) serve(conn net.Conn) {
 	defer conn.Close()
 	c := textproto.NewConn(conn)
-	for reply := greeting; c.PrintfLine("%s", reply) == nil && reply < "400"; {
-		line, err := c.ReadLine()
-		switch reply = "250 fine"; {
-		case err != nil:
-			return message
-		case line == "QUIT":
-			reply = "221 bye"
-		case line == "DATA":
-			_ = c.PrintfLine("354 go on")
-			b, _ := c.ReadDotBytes()
-			message = string(b)
+	usual := map[string]string{"": "220 here", "EHLO": "250-hello\r\n250 AUTH NTLM CRAM-MD5 PLAIN", "AUTH": "235 welcome", "DATA": "354 go on", "QUIT": "221 bye"}
+	for verb := ""; ; {
+		reply, special := w.replies[verb]
+		if !special {
+			reply = cmp.Or(usual[verb], "250 fine")
 		}
+		if reply == "" || c.PrintfLine("%s", reply) != nil {
+			return
+		}
+		if verb == "DATA" {
+			b, _ := c.ReadDotBytes()
+			w.messages, verb = append(w.messages, string(b)), "."
+			continue
+		}
+		line, err := c.ReadLine()
+		if err != nil {
+			return
+		}
+		w.commands = append(w.commands, line)
+		verb, _, _ = strings.Cut(line, " ")
 	}
-	return message
 }
 
-func withTemplate(t *testing.T, source string) string {
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "reset.txt"), []byte(source), 0o600); err != nil {
-		t.Fatal(err)
+func (w *world) open(cfg mail.Config) (err error) {
+	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), "Town <hello@example.org>"
+	cfg.Key, cfg.Jobs, cfg.Now, cfg.Log = make([]byte, 32), w, time.Now, slog.New(slog.DiscardHandler)
+	cfg.Upgrading = func() bool { return w.upgrading }
+	cfg.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
+		return []social.MailMessage{{Template: social.MailReset, To: address, Username: "ada"}, {Template: social.MailReset, To: address, Username: "bob"}}, nil
 	}
-	return dir
+	cfg.Dial = func(context.Context, string, string) (net.Conn, error) {
+		near, far := net.Pipe()
+		go w.serve(far)
+		return near, nil
+	}
+	w.Service, err = mail.New(cfg)
+	return err
 }
 
-func TestALetterOfTheOperatorsOwnReachesAServerThatWasBusy(t *testing.T) {
-	t.Parallel()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	office, err := mail.New(mail.Config{
-		Server: "smtp://" + l.Addr().String(), From: "Town <hello@example.org>", PublicURL: "https://example.org/", Log: slog.New(slog.DiscardHandler),
-		Templates: withTemplate(t, "\ufeffFür {{.Username}}\r\n\r\nÖffne {{.URL}}\r\n"),
+// inWorld runs a test in virtual time, with one message in the queue.
+func inWorld(t *testing.T, cfg mail.Config, test func(t *testing.T, w *world)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := new(world)
+		if err := w.open(cfg); err != nil {
+			t.Fatal(err)
+		}
+		if err := w.Send(t.Context(), reset); err != nil {
+			t.Fatal(err)
+		}
+		test(t, w)
+		time.Sleep(time.Minute) // connections that were given up time out
 	})
-	if err != nil {
+}
+
+var reset = social.MailMessage{Template: social.MailReset, To: "ada@example.org", Username: "ada", Code: "SECRETCODE", Path: "/#/reset/SECRETCODE"}
+
+// work does the i-th job, and says what the queue would make of it.
+func (w *world) work(i int) string {
+	_, err := w.Work(context.Background(), social.Identity{}, social.LeasedJob{Payload: w.jobs[i].Payload, Attempt: 1})
+	synctest.Wait()
+	switch {
+	case err == nil:
+		return "done"
+	case social.KindOf(err) == social.Invalid:
+		return "dead"
+	}
+	return "retry"
+}
+
+func fileWith(t *testing.T, name, content string) string {
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	running.Go(func() { office.Run(t.Context()) })
-	if err := office.Send(func(context.Context) ([]social.Letter, error) {
-		return []social.Letter{{Template: social.LetterReset, To: "ada@example.org", Username: "ada", Path: "/#/reset/CODE"}}, nil
-	}); err != nil {
-		t.Fatal(err)
+	return path
+}
+
+func TestAMessageHasTheOperatorsTextAndWaitsEncrypted(t *testing.T) {
+	t.Parallel()
+	templates := filepath.Dir(fileWith(t, "reset.txt", "\ufeffFür {{.Username}}\r\n\r\nÖffne {{.URL}}\r\n"))
+	inWorld(t, mail.Config{PublicURL: "https://example.org/", Templates: templates}, func(t *testing.T, w *world) {
+		var stored []byte
+		if err := json.Unmarshal(w.jobs[0].Payload, &stored); err != nil || bytes.Contains(stored, []byte(reset.Code)) || bytes.Contains(stored, []byte(reset.To)) {
+			t.Errorf("the queue has %q: %v", stored, err)
+		}
+		w.work(0)
+		m, err := netmail.ReadMessage(strings.NewReader(w.messages[0]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		subject, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
+		body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
+		if subject != "Für ada" || m.Header.Get("To") != "<ada@example.org>" || string(body) != "Öffne https://example.org/#/reset/SECRETCODE\n" {
+			t.Errorf("the server got %v and %q", m.Header, body)
+		}
+		time.Sleep(25 * time.Hour)
+		if got := w.work(0); got != "dead" || len(w.messages) != 1 {
+			t.Errorf("from an old backup it is %s, and was sent %d times", got, len(w.messages))
+		}
+	})
+}
+
+func TestAMessageIsTriedAgainOnlyIfThatMayHelp(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ command, reply, want string }{
+		{"", "421 busy", "retry"},
+		{"RCPT", "450 greylisted", "retry"},
+		{".", "", "retry"},
+		{"RCPT", "550 no such mailbox", "dead"},
+		{".", "554 spam", "dead"},
+		{"RSET", "", "done"},
+		{"RSET", "502 not implemented", "done"},
+		{"QUIT", "", "done"},
+	} {
+		inWorld(t, mail.Config{}, func(t *testing.T, w *world) {
+			w.replies = map[string]string{c.command: c.reply}
+			if got := w.work(0); got != c.want {
+				t.Errorf("after %q to %q: %s, want %s", c.reply, c.command, got, c.want)
+			}
+		})
 	}
-	receive(t, l, "421 busy")
-	m, err := netmail.ReadMessage(strings.NewReader(receive(t, l, "220 here")))
-	if err != nil {
-		t.Fatal(err)
+}
+
+func TestTheGreetingHasADomainAndTheLogInPrefersPlain(t *testing.T) {
+	t.Parallel()
+	for public, domain := range map[string]string{
+		"https://social.example.org:8443": "social.example.org", "https://bücher.example": "xn--bcher-kva.example",
+		"": "example.org", "http://localhost:7400": "example.org", "http://192.0.2.1": "example.org",
+	} {
+		cfg := mail.Config{Server: "smtps://ada@localhost", PasswordFile: fileWith(t, "password", "secret\n"), PublicURL: public}
+		inWorld(t, cfg, func(t *testing.T, w *world) {
+			if got := w.work(0); got != "done" || w.commands[0] != "EHLO "+domain || !strings.HasPrefix(w.commands[1], "AUTH PLAIN ") {
+				t.Errorf("with %q: %s after %q", public, got, w.commands)
+			}
+		})
 	}
-	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
-	body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
-	if subject != "Für ada" || m.Header.Get("To") != "<ada@example.org>" || string(body) != "Öffne https://example.org/#/reset/CODE\n" {
-		t.Errorf("the server got %v and %q", m.Header, body)
-	}
+}
+
+func TestEachMessageOfAResetIsOneJob(t *testing.T) {
+	t.Parallel()
+	inWorld(t, mail.Config{}, func(t *testing.T, w *world) {
+		if err := w.SendReset(t.Context(), "", "family@example.org"); err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprintln(w.work(1), w.work(1), len(w.jobs), w.work(2), w.work(3), len(w.messages)); got != "done done 4 done done 2\n" {
+			t.Error(got)
+		}
+	})
+}
+
+func TestDuringAnUpgradeANodeSendsItselfAndQueuesWhatFails(t *testing.T) {
+	t.Parallel()
+	inWorld(t, mail.Config{}, func(t *testing.T, w *world) {
+		w.upgrading, w.jobs = true, nil
+		go w.Run(t.Context())
+		for i, replies := range []map[string]string{nil, {"MAIL": "421 busy"}} {
+			w.replies = replies
+			err := w.Send(t.Context(), reset)
+			if synctest.Wait(); err != nil || len(w.messages) != 1 || len(w.jobs) != i {
+				t.Errorf("%d sent and %d queued: %v", len(w.messages), len(w.jobs), err)
+			}
+		}
+	})
 }
 
 func TestWhatIsUnfitIsRefusedAtTheStart(t *testing.T) {
 	t.Parallel()
 	missing := filepath.Join(t.TempDir(), "missing")
 	for says, cfg := range map[string]mail.Config{
-		"reset.txt":            {Templates: withTemplate(t, "{{.Pasword}}")},
+		"reset.txt":            {Templates: filepath.Dir(fileWith(t, "reset.txt", "{{.Pasword}}"))},
 		"--mail-templates":     {Templates: missing},
 		"--smtp-password-file": {Server: "smtp://ada@127.0.0.1", PasswordFile: missing},
 	} {
-		if _, err := mail.New(cfg); err == nil || !strings.Contains(err.Error(), says) {
+		if err := new(world).open(cfg); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want an error that names %s", err, says)
 		}
 	}

@@ -1,0 +1,71 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/textproto"
+	"regexp"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+)
+
+// acceptOne plays an SMTP server that hangs up as soon as it has accepted a message.
+func acceptOne(conn net.Conn, inbox chan<- []byte) {
+	defer conn.Close()
+	c := textproto.NewConn(conn)
+	for reply := "220 here"; c.PrintfLine("%s", reply) == nil; reply = "250 fine" {
+		if line, _ := c.ReadLine(); line == "DATA" {
+			_ = c.PrintfLine("354 go on")
+			message, _ := c.ReadDotBytes()
+			inbox <- message
+			_ = c.PrintfLine("250 queued")
+			return
+		}
+	}
+}
+
+func TestMailOutlivesItsNodesAndArrivesOnce(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		var serverUp atomic.Bool
+		ctx, inbox := w.t.Context(), make(chan []byte, 100)
+		w.configure = func(cfg *config.Config, deps *node.Deps) {
+			cfg.SMTP, cfg.MailFrom = "smtp://localhost", "hello@example.org"
+			deps.DialMail = func(context.Context, string, string) (net.Conn, error) {
+				if !serverUp.Load() {
+					return nil, errors.New("connection refused")
+				}
+				near, far := net.Pipe()
+				go acceptOne(far, inbox)
+				return near, nil
+			}
+		}
+		restart := func() {
+			for i := range w.nodes {
+				w.crash(i)
+				w.start(i)
+				w.converge()
+			}
+		}
+		code := func() string {
+			time.Sleep(5 * time.Minute)
+			if len(inbox) != 1 {
+				w.t.Fatalf("%d messages arrived, want 1", len(inbox))
+			}
+			return string(regexp.MustCompile(`[A-Z2-7]{56}`).Find(<-inbox))
+		}
+		restart()
+		w.done(w.as("ada", 3).SetEmail(ctx, "ada@example.org", townPassword))
+		w.same("[]", sure(w.as("ada", 3).Queues(ctx)).Items)
+		restart()
+		serverUp.Store(true)
+		w.done(w.as(visitor, 1).ConfirmEmail(ctx, code()))
+		w.done(w.as(visitor, 4).AskForReset(ctx, client.LostPassword{Email: "ada@example.org"}))
+		w.done(w.as(visitor, 2).ResetPassword(ctx, code(), "another password"))
+	})
+}

@@ -1,0 +1,51 @@
+package mail
+
+import (
+	"embed"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/template"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+//go:embed templates
+var templates embed.FS
+
+// load reads a template, the operator's if there is one, and tries it.
+func (s *Service) load(name string) error {
+	source, err := templates.ReadFile("templates/" + name + ".txt")
+	if dir := s.cfg.Templates; dir != "" {
+		if own, unread := os.ReadFile(filepath.Join(dir, name+".txt")); errors.Is(unread, fs.ErrNotExist) {
+			_, err = os.Stat(dir)
+		} else {
+			source, err = text.SavedBytes(own), unread
+		}
+	}
+	if err == nil {
+		s.templates[name], err = template.New(name).Parse(text.Lines(string(source)))
+	}
+	if err == nil {
+		_, _, err = s.render(social.MailMessage{Template: name})
+	}
+	return err
+}
+
+// render fills in the template of a message, whose first line is the subject.
+func (s *Service) render(m social.MailMessage) (subject, body string, err error) {
+	data := struct {
+		social.MailMessage
+		URL string
+	}{MailMessage: m}
+	if s.cfg.PublicURL != "" {
+		data.URL = strings.TrimSuffix(s.cfg.PublicURL, "/") + m.Path
+	}
+	var b strings.Builder
+	err = s.templates[m.Template].Execute(&b, data)
+	subject, body, _ = strings.Cut(b.String(), "\n")
+	return subject, strings.TrimSpace(body) + "\n", err
+}
