@@ -131,6 +131,7 @@ func run(args []string, out, errs io.Writer) (code int) {
 		kong.Writers(out, errs),
 		kong.Exit(func(code int) { panic(exit(code)) }),
 		kong.DefaultEnvars("GRAPEVINE"),
+		kong.PostBuild(foldEnums),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
 	)
 	if err != nil {

@@ -236,3 +236,23 @@ func FuzzLoad(f *testing.F) {
 		}
 	})
 }
+
+func TestWordsAreTakenInAnyCaseFromEverySource(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ name, typed, want string }{
+		{"log-level", "WARN", "warn"}, {"log-level", "Warning", "warn"}, {"log-level", "Debug ", "debug"}, {"log-format", "JSON", "json"},
+		{"link-previews", "Yes", "true"}, {"link-previews", "ON", "true"}, {"link-previews", "off", "false"}, {"backup-every", "12H", "12h"},
+	} {
+		check := func(got config.Config, err error) {
+			t.Helper()
+			if is := setting(got, c.name).Value; err != nil || is != c.want {
+				t.Errorf("%s: %q is %q: %v", c.name, c.typed, is, err)
+			}
+		}
+		check(load(t, c.name+": "+c.typed, nil, "--data=d", "--backup-to=b"))
+		check(load(t, "", map[string]string{"GRAPEVINE_" + strings.ToUpper(strings.ReplaceAll(c.name, "-", "_")): c.typed}, "--data=d", "--backup-to=b"))
+		if c.name != "link-previews" { // kong reads the flags that are true or false
+			check(load(t, "", nil, "--data=d", "--backup-to=b", "--"+c.name+"="+c.typed))
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -113,6 +114,7 @@ type field struct {
 	name, help, initial, placeholder string
 	index                            int
 	kind                             reflect.Type
+	choices                          []string // if the value is one of a few words
 }
 
 // table lists the settings.
@@ -124,7 +126,7 @@ func table() []field {
 		if name := f.Tag.Get("name"); name != "" {
 			out = append(out, field{
 				name: name, help: f.Tag.Get("help"), initial: f.Tag.Get("default"),
-				placeholder: f.Tag.Get("placeholder"), index: i, kind: f.Type,
+				placeholder: f.Tag.Get("placeholder"), index: i, kind: f.Type, choices: strings.Split(f.Tag.Get("enum"), ","),
 			})
 		}
 	}
@@ -198,37 +200,45 @@ func (f field) set(c *Config, values []string) error {
 	if f.kind.Kind() == reflect.String {
 		at.SetString(values[0])
 	}
+	word := strings.ToLower(strings.TrimSpace(values[0]))
+	word = cmp.Or(synonyms[word], word)
+	if word != "" && slices.Contains(f.choices, word) {
+		at.SetString(word)
+	}
 	if err != nil {
 		return err
 	}
 	switch value := values[0]; f.kind.Kind() {
 	case reflect.Bool:
 		var b bool
-		if b, err = strconv.ParseBool(value); err != nil {
+		if b, err = strconv.ParseBool(word); err != nil {
 			return fmt.Errorf("%q must be true or false", value)
 		}
 		at.SetBool(b)
 	case reflect.Int64:
 		var d time.Duration
-		if d, err = time.ParseDuration(value); err != nil {
+		if d, err = time.ParseDuration(word); err != nil {
 			return fmt.Errorf("%q must be a time such as 24h or 30m", value)
 		}
 		at.SetInt(int64(d))
 	case reflect.Int:
 		var n int64
-		if n, err = strconv.ParseInt(value, 10, f.kind.Bits()); err != nil {
+		if n, err = strconv.ParseInt(word, 10, f.kind.Bits()); err != nil {
 			return fmt.Errorf("%q must be a whole number", value)
 		}
 		at.SetInt(n)
 	case reflect.Uint32:
 		var n uint64
-		if n, err = strconv.ParseUint(value, 10, f.kind.Bits()); err != nil {
+		if n, err = strconv.ParseUint(word, 10, f.kind.Bits()); err != nil {
 			return fmt.Errorf("%q must be a whole number of 0 to %d", value, uint32(1<<32-1))
 		}
 		at.SetUint(n)
 	}
 	return nil
 }
+
+// synonyms are the words that YAML 1.1 and other programs have for values of settings.
+var synonyms = map[string]string{"warning": "warn", "yes": "true", "on": "true", "no": "false", "off": "false"}
 
 // checkQuotes refuses quotes that were to be taken off: Docker keeps those of a file of
 // variables, and a path would begin with one.
