@@ -53,7 +53,7 @@ require (
 	github.com/zeebo/xxh3 v1.1.0 // fast hashes: placement, digests, message ids
 	go.uber.org/goleak v1.3.0 // tests that no goroutine outlives its owner
 	go.yaml.in/yaml/v3 v3.0.5 // the file of settings, with the lines of mistakes
-	golang.org/x/crypto v0.58.0 // argon2id
+	golang.org/x/crypto v0.58.0 // argon2id, and bcrypt for imported passwords
 	golang.org/x/image v0.47.0 // WebP, and smaller copies of pictures
 	golang.org/x/net v0.61.0 // what pages say of themselves, in any charset; a bound on connections to DNS; the names of hosts as people know them; what a header of HTTP may contain
 	golang.org/x/sync v0.24.0 // bounded groups and weighted semaphores

@@ -1,11 +1,16 @@
 package node_test
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/social"
 )
 
 const fromElsewhere = `{"type":"user","id":"17","username":"ada"}
@@ -46,5 +51,40 @@ func TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody(t *testing.T) {
 		if now := figures.Periods[len(figures.Periods)-1]; now.SignUps != 3 || now.Active != 3 || now.Posts != 2 || now.Replies != 1 || figures.Coverage.Answered != figures.Coverage.Asked {
 			t.Errorf("%+v of %+v", now, figures.Coverage)
 		}
+	})
+}
+
+func TestADumpKeepsItsTimesAndAddressesAndIsMadeOnce(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		ctx, people, likes := w.t.Context(), "", ""
+		lastWeek := time.Now().AddDate(0, 0, -7).Format(time.DateTime)
+		for i := range 20 {
+			people += fmt.Sprintf(`{"type":"user","id":%d,"username":"u%[1]d","email":"u%[1]d@example.org","created_at":%[2]q}
+				{"type":"post","id":%[1]d,"author":%[1]d,"text":"x","created_at":%[2]q}`+"\n", i, lastWeek)
+			likes += fmt.Sprintf(`{"type":"like","user":%d,"post":0,"created_at":%q}
+				{"type":"follow","user":%[1]d,"other":"@ada"}`+"\n", i, lastWeek)
+		}
+		take := func(node int, file, zone string) (social.BulkDone, error) {
+			return w.as(operator, node).BulkWith(ctx, strings.NewReader(file), client.BulkOptions{Zone: zone}, func(social.BulkLine) {})
+		}
+		w.refused(422, "zone")(take(0, people, "Paris"))
+		w.same("40 20", sure(take(0, people, "")).Refused, sure(take(0, people, "UTC")).Posts)
+
+		var made atomic.Int64
+		var runs sync.WaitGroup
+		for node := range w.nodes {
+			runs.Go(func() { made.Add(int64(sure(take(node, likes, "UTC")).Likes)) })
+		}
+		runs.Wait()
+		w.same("20", made.Load())
+		w.converge()
+
+		days := sure(w.as(operator, 1).Insights(ctx, "day")).Periods
+		today, then := days[len(days)-1], days[len(days)-8]
+		w.same("0 0 20 20", today.Active, today.Likes, then.Active, then.Likes)
+
+		w.done(w.as(visitor, 2).AskForReset(ctx, client.LostPassword{Email: "U7@example.org"}))
+		w.done(w.as(visitor, 3).ResetPassword(ctx, w.mailed()[0].Code, townPassword))
+		w.done(w.as(visitor, 4).LogIn(ctx, "@u7", townPassword))
 	})
 }

@@ -206,7 +206,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Trends:        n.startTrends(metrics),
 		Takeout:       archives,
 		Insights:      n.startInsights(),
-		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
+		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Upgrading: n.upgrading, Now: n.deps.Now}),
 		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"strings"
 
+	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
@@ -11,6 +14,7 @@ type bulkVerb struct {
 	operator `embed:""`
 	File     string `arg:"" help:"The file to take, or - for standard input."`
 	Source   string `placeholder:"NAME" help:"Where the ids in the file are from, if you take the data of several systems."`
+	Zone     string `placeholder:"ZONE" help:"The time zone of times that name none, such as UTC or Europe/Paris."`
 }
 
 // Help implements kong.HelpProvider.
@@ -18,12 +22,13 @@ func (bulkVerb) Help() string {
 	return `The file has a JSON object a line, with the ids of the other system:
 
   {"type":"user","id":"17","username":"ada","created_at":"2024-05-01T12:00:00Z"}
-  {"type":"user","id":"18","username":"bob","password_hash":"$argon2id$v=19$m=19456,t=2,p=1$…"}
+  {"type":"user","id":18,"username":"bob","email":"bob@example.org","password_hash":"$2b$12$…"}
   {"type":"follow","user":"17","other":"18"}
   {"type":"post","id":"5","author":"17","text":"Hello.","created_at":"2024-05-02T08:30:00Z"}
-  {"type":"like","user":"18","post":"5"}
+  {"type":"like","user":18,"post":5,"created_at":"2024-05-02 09:00:00+00"}
 
   grapevine bulk forum.ndjson --data /var/lib/grapevine
+  sqlite3 -json forum.db "SELECT 'user' type, id, username FROM users" | grapevine bulk - --data DIR
 
 Take a file again as often as you like: what is here stays as it is. Nobody is notified. Lines that
 are refused are named with what to mend; the exit code is 1 if there are any. /docs on any node lists
@@ -42,9 +47,12 @@ func (v *bulkVerb) Run(c *console) error {
 		}
 		defer in.Close()
 	}
-	done, err := api.Bulk(c.ctx, in, v.Source, false, func(l social.BulkLine) {
+	done, err := api.BulkWith(c.ctx, in, client.BulkOptions{Source: v.Source, Zone: v.Zone}, func(l social.BulkLine) {
 		fmt.Fprintf(c.err, "line %d: %s\n", l.Line, wrong(l))
 	})
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Field == "zone" {
+		return usage{errors.New("--zone " + strings.TrimPrefix(p.Detail, "zone "))}
+	}
 	if err != nil {
 		return c.asked(err)
 	}

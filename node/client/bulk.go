@@ -18,11 +18,26 @@ import (
 // here. The counts come last. If they are not Complete, send the file again. Bulk needs the
 // operator token.
 func (c *Client) Bulk(ctx context.Context, file io.Reader, source string, ids bool, tell func(social.BulkLine)) (done social.BulkDone, err error) {
+	return c.BulkWith(ctx, file, BulkOptions{Source: source, IDs: ids}, tell)
+}
+
+// BulkOptions are the parameters of POST /v1/bulk.
+type BulkOptions struct {
+	Source string
+	Zone   string // of times that name none, such as UTC or Europe/Paris
+	IDs    bool
+}
+
+// BulkWith is Bulk with all its options.
+func (c *Client) BulkWith(ctx context.Context, file io.Reader, o BulkOptions, tell func(social.BulkLine)) (done social.BulkDone, err error) {
 	query := url.Values{}
-	if source != "" {
-		query.Set("source", source)
+	if o.Source != "" {
+		query.Set("source", o.Source)
 	}
-	if ids {
+	if o.Zone != "" {
+		query.Set("zone", o.Zone)
+	}
+	if o.IDs {
 		query.Set("ids", "true")
 	}
 	resp, err := c.stream(ctx, http.MethodPost, "/v1/bulk?"+query.Encode(), file)

@@ -159,7 +159,7 @@ func (f fakeTakeout) Import(ctx context.Context, r io.Reader, who social.Identit
 
 type fakeBulk struct{ *world }
 
-func (f fakeBulk) Take(ctx context.Context, file io.Reader, source string, ids bool, tell func([]social.BulkLine) error) (social.BulkDone, error) {
+func (f fakeBulk) Take(ctx context.Context, file io.Reader, source string, _ *time.Location, ids bool, tell func([]social.BulkLine) error) (social.BulkDone, error) {
 	if _, err := io.Copy(io.Discard, file); err != nil {
 		return social.BulkDone{}, err
 	}

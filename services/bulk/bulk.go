@@ -46,7 +46,9 @@ type Config struct {
 	Users       *users.Service
 	Posts       *posts.Service
 	PartitionOf func(store.Slot) store.Partition
-	Now         func() time.Time
+	// Upgrading reports whether some node runs a build that cannot check bcrypt hashes.
+	Upgrading func() bool
+	Now       func() time.Time
 }
 
 // Service takes files. It is safe for concurrent use.
@@ -59,11 +61,11 @@ type Service struct {
 func New(cfg Config) *Service { return &Service{cfg, make(chan struct{}, atOnce)} }
 
 // Take takes a file to its end. Source names where the ids in it are from: the same id of another
-// source is another thing. Tell is called after each batch with what is to be said of its lines:
+// source is another thing. Zone, which may be nil, is that of times which name none. Tell is called after each batch with what is to be said of its lines:
 // those that were refused and, with ids, also what the others are here.
 //
 // After an error, what was taken stays, and done says how much that is.
-func (s *Service) Take(ctx context.Context, file io.Reader, source string, ids bool, tell func([]social.BulkLine) error) (done social.BulkDone, err error) {
+func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, tell func([]social.BulkLine) error) (done social.BulkDone, err error) {
 	select {
 	case s.files <- struct{}{}:
 		defer func() { <-s.files }()
@@ -71,7 +73,7 @@ func (s *Service) Take(ctx context.Context, file io.Reader, source string, ids b
 		return done, social.Errorf(social.Overloaded, "the node takes %d files already; send this one to another node, or later", atOnce)
 	}
 	t := &taking{Service: s, source: source, users: map[string]place{}, posts: map[string]place{}}
-	in := &reader{Reader: bufio.NewReaderSize(text.Saved(file), 64<<10)}
+	in := &reader{Reader: bufio.NewReaderSize(text.Saved(file), 64<<10), zone: zone}
 	defer func() {
 		if r := store.RequestOf(ctx); r != nil {
 			done.Copies, _ = r.Copies()

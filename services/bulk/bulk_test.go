@@ -44,7 +44,7 @@ func newWorld(t *testing.T) *world {
 	w.must(err)
 	w.posts, err = posts.New(posts.Config{Rows: w.rows, Users: w.users})
 	w.must(err)
-	w.Service = bulk.New(bulk.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Now: time.Now})
+	w.Service = bulk.New(bulk.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Upgrading: func() bool { return false }, Now: time.Now})
 	return w
 }
 
@@ -58,7 +58,7 @@ func (w *world) must(err error) {
 // take takes a file, and returns what was said of its lines, as "LINE FIELD".
 func (w *world) take(file string) (done social.BulkDone, refused []string) {
 	w.t.Helper()
-	done, err := w.Take(w.t.Context(), strings.NewReader(file), "", false, func(lines []social.BulkLine) error {
+	done, err := w.Take(w.t.Context(), strings.NewReader(file), "", nil, false, func(lines []social.BulkLine) error {
 		for _, l := range lines {
 			refused = append(refused, fmt.Sprintf("%d %s", l.Line, l.Field))
 		}
@@ -141,7 +141,7 @@ func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
 				}
 				return nil
 			})
-			_, err := w.Take(t.Context(), strings.NewReader(village), "", false, func([]social.BulkLine) error { return nil })
+			_, err := w.Take(t.Context(), strings.NewReader(village), "", nil, false, func([]social.BulkLine) error { return nil })
 			if failed != (err != nil) {
 				t.Fatalf("failing at write %d: %v", fails, err)
 			}
@@ -185,7 +185,11 @@ func TestARefusedLineSaysWhichMemberToMendAndTheOthersAreTaken(t *testing.T) {
 			{`{"type":"user","id":"20","username":"ADA"}`, "username"},
 			{`{"type":"user","id":"23","username":"eve","password_hash":"$2a$10$x"}`, "password_hash"},
 			{`{"type":"user","id":"23","username":"eve","password":"correct horse"}`, "password"},
-			{`{"type":"user","id":20,"username":"eve"}`, "id"},
+			{`{"type":"user","id":20.5,"username":"eve"}`, "id"},
+			{`{"type":"user","id":true,"username":"eve"}`, "id"},
+			{`{"type":"user","id":20,"username":"eve","email":"eve"}`, "email"},
+			{`{"type":"user","id":20,"username":"eve","password_hash":"$2a$31$` + strings.Repeat("a", 53) + `"}`, "password_hash"},
+			{`{"type":"like","user":17,"post":6,"created_at":"2300-01-01 00:00+00"}`, "created_at"},
 			{`{"type":"post","id":"7","author":"20","text":"by nobody"}`, "author"},
 			{`{"type":"post","id":"7","author":"@bob","text":""}`, "text"},
 			{`{"type":"post","id":"7","author":"17","text":"x","visibility":"secret"}`, "visibility"},
@@ -263,7 +267,7 @@ func TestAFileEndsWithItsClient(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		done, err := w.Take(ctx, strings.NewReader(village), "", false, func([]social.BulkLine) error { return nil })
+		done, err := w.Take(ctx, strings.NewReader(village), "", nil, false, func([]social.BulkLine) error { return nil })
 		if err == nil || done.Complete {
 			t.Errorf("%+v", done)
 		}

@@ -32,6 +32,7 @@ type line struct {
 type reader struct {
 	*bufio.Reader
 	number int
+	zone   *time.Location // of times that name none; nil refuses them
 }
 
 // batch returns the next lines, without empty ones. The error is io.EOF with the last.
@@ -44,10 +45,10 @@ func (r *reader) batch() (batch []*line, err error) {
 		r.number++
 		size += len(b)
 		if l := (&line{number: r.number}); long {
-			l.refused = social.Errorf(social.Invalid, "the line has more than %d bytes", MaxLine)
+			l.refused = social.Errorf(social.Invalid, "the line has more than %d bytes; write each object on a line of its own", MaxLine)
 			batch = append(batch, l)
-		} else if b = bytes.TrimSpace(b); len(b) > 0 {
-			l.refused = l.parse(b)
+		} else if b = unwrapped(b); len(b) > 0 {
+			l.refused = l.parse(b, r.zone)
 			batch = append(batch, l)
 		}
 		if err != nil {
@@ -73,23 +74,21 @@ func (r *reader) next() (b []byte, long bool, err error) {
 }
 
 // parse reads a line, or returns why it is refused.
-func (l *line) parse(b []byte) error {
+func (l *line) parse(b []byte, zone *time.Location) error {
 	if !utf8.Valid(b) {
 		return social.Errorf(social.Invalid, "the line is not UTF-8; save the file in UTF-8")
 	}
-	var of struct {
-		Type string `json:"type"`
+	kind, b, err := normalize(b, zone)
+	if err != nil {
+		return err
 	}
-	if err := json.Unmarshal(b, &of); err != nil {
-		return malformed(err)
-	}
-	switch of.Type {
+	switch kind {
 	case "user":
 		l.user = new(social.BulkUser)
-		return cmp.Or(decode(b, l.user), checkThing(l.user.ID, l.user.CreatedAt))
+		return cmp.Or(decode(b, l.user), checkID(l.user.ID))
 	case "post":
 		l.post = new(social.BulkPost)
-		return cmp.Or(decode(b, l.post), checkThing(l.post.ID, l.post.CreatedAt))
+		return cmp.Or(decode(b, l.post), checkID(l.post.ID))
 	case "follow":
 		l.follow = new(social.BulkFollow)
 		return decode(b, l.follow)
@@ -112,11 +111,8 @@ func decode(b []byte, into any) error {
 // malformed says what is wrong with the JSON of a line.
 func malformed(err error) error {
 	var kind *json.UnmarshalTypeError
-	var at *time.ParseError
 	surplus, isSurplus := strings.CutPrefix(err.Error(), "json: unknown field ")
 	switch {
-	case errors.As(err, &at):
-		return social.InvalidField("created_at", "must be a date and time of RFC 3339, such as 2026-01-31T15:04:05Z")
 	case errors.As(err, &kind) && kind.Field != "":
 		return social.InvalidField(kind.Field, "must not be a JSON %s", kind.Value)
 	case isSurplus:
@@ -125,13 +121,10 @@ func malformed(err error) error {
 	return social.Errorf(social.Invalid, "must be a JSON object in one line")
 }
 
-// checkThing checks the id at the source and the time of an account or a post.
-func checkThing(id string, at *time.Time) error {
+// checkID checks the id at the source of an account or a post.
+func checkID(id string) error {
 	if id == "" || len(id) > social.MaxSourceID {
 		return social.InvalidField("id", "must be the id at the source, of 1 to %d bytes", social.MaxSourceID)
-	}
-	if at != nil && (at.Year() < 1970 || at.Year() > 9999) {
-		return social.InvalidField("created_at", "must not be before 1970")
 	}
 	return nil
 }

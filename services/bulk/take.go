@@ -56,7 +56,7 @@ func (t *taking) take(ctx context.Context, batch []*line) error {
 
 // make writes acts, and sets which lines made something.
 func (t *taking) make(ctx context.Context, acts []*act) error {
-	err := t.write(ctx, acts, false)
+	err := t.write(ctx, acts)
 	for _, a := range acts {
 		a.line.made = !a.exists
 	}
@@ -156,7 +156,7 @@ func (t *taking) newFollow(l *line) ([]store.Mutation, error) {
 	if err != nil {
 		return nil, err
 	}
-	return quietly(schema.Following(user, other)), nil
+	return t.quietly(schema.Following(user, other), l.follow.CreatedAt)
 }
 
 func (t *taking) newLike(l *line) ([]store.Mutation, error) {
@@ -168,12 +168,19 @@ func (t *taking) newLike(l *line) ([]store.Mutation, error) {
 	if err != nil {
 		return nil, err
 	}
-	return quietly(schema.Liked(user, post.id)), nil
+	return t.quietly(schema.Liked(user, post.id), l.like.CreatedAt)
 }
 
 // quietly makes a follow or a like. Fan-out ends it if there is a block.
-func quietly(k store.Key) []store.Mutation {
-	return []store.Mutation{{Key: k, Op: store.Put, If: store.IfAbsent, Value: schema.Quiet}}
+func (t *taking) quietly(k store.Key, at *time.Time) ([]store.Mutation, error) {
+	m := store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent, Value: schema.Quiet}
+	if at != nil {
+		if at.After(t.Now().Add(time.Minute)) {
+			return nil, social.InvalidField("created_at", "lies in the future")
+		}
+		m.Fields = []store.FieldValue{schema.Time(schema.FieldSince, *at)}
+	}
+	return []store.Mutation{m}, nil
 }
 
 // keepIDs records the ids of posts whose lines have no time, before the posts are made: another
@@ -187,7 +194,7 @@ func (t *taking) keepIDs(ctx context.Context, acts []*act, kept map[string]strin
 			timeless = append(timeless, &act{line: a.line, mutations: []store.Mutation{m}})
 		}
 	}
-	if err := t.write(ctx, timeless, true); err != nil {
+	if err := t.write(ctx, timeless); err != nil {
 		return nil, err
 	}
 	for _, a := range timeless {
@@ -211,7 +218,7 @@ func (t *taking) remember(ctx context.Context, acts []*act) error {
 			made = append(made, &act{line: a.line, mutations: []store.Mutation{t.imported(a.line, true)}})
 		}
 	}
-	return t.write(ctx, made, false)
+	return t.write(ctx, made)
 }
 
 func (t *taking) imported(l *line, made bool) store.Mutation {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -73,8 +74,12 @@ func (t *taking) newcomer(l *line) *newcomer {
 	u := l.user
 	ms, username, err := users.Imported(social.User{
 		ID: l.id, Username: u.Username, DisplayName: u.DisplayName, Bio: u.Bio, Avatar: u.Avatar, Header: u.Header, Fields: u.Fields, CreatedAt: t.when(u.CreatedAt),
-	}, u.PasswordHash, t.Now())
-	l.refused = err
+	}, t.Now())
+	if l.refused = err; err == nil {
+		var address []store.Mutation
+		ms[len(ms)-1].Fields, address, l.refused = t.credentials(l, crdt.Row{})
+		ms = append(ms, address...)
+	}
 	remember := store.Mutation{Key: schema.Imported(t.source, ofUser, u.ID), Op: store.Put, Value: schema.EncodeImported(l.id, true)}
 	return &newcomer{
 		account: act{line: l, mutations: append(ms, remember)},
@@ -108,7 +113,7 @@ func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 			names = append(names, &n.name)
 		}
 	}
-	if err := t.write(ctx, names, true); err != nil {
+	if err := t.write(ctx, names); err != nil {
 		return err
 	}
 	// A name that somebody has may be free again, or that of this very account.
@@ -143,14 +148,11 @@ func (t *taking) claim(ctx context.Context, n *newcomer) error {
 	return err
 }
 
-// meet takes a line about an account that came before. If it has no password, the line may give
-// it one.
+// meet takes a line about an account that came before. If it has no password or address, the line
+// may give it one.
 func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) {
-	if l.id, _, err = schema.DecodeImported(known); err != nil || l.user.PasswordHash == "" {
+	if l.id, _, err = schema.DecodeImported(known); err != nil || l.user.PasswordHash+l.user.Email == "" {
 		return err
-	}
-	if l.refused = users.CheckHash(l.user.PasswordHash); l.refused != nil {
-		return nil
 	}
 	row, err := t.Rows.Get(ctx, schema.Credential(l.id))
 	if errors.Is(err, store.ErrNotFound) {
@@ -159,10 +161,18 @@ func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) 
 	if err != nil {
 		return fmt.Errorf("read credential of %s: %w", l.id, err)
 	}
-	if c, err := schema.DecodeCredential(row); err != nil || c.PHC != "" {
-		return err
+	fields, ms, refused := t.credentials(l, row)
+	if l.refused = refused; len(fields) == 0 {
+		return nil
 	}
-	return t.write(ctx, []*act{{line: l, mutations: []store.Mutation{{
-		Key: schema.Credential(l.id), Op: store.Update, Fields: []store.FieldValue{{ID: schema.FieldHash, Value: []byte(l.user.PasswordHash)}},
-	}}}}, false)
+	ms = append(ms, store.Mutation{Key: schema.Credential(l.id), Op: store.Update, Fields: fields})
+	return t.write(ctx, []*act{{line: l, mutations: ms}})
+}
+
+// credentials is users.ImportedCredentials for a line.
+func (t *taking) credentials(l *line, credential crdt.Row) ([]store.FieldValue, []store.Mutation, error) {
+	if strings.HasPrefix(l.user.PasswordHash, "$2") && t.Upgrading() {
+		return nil, nil, social.InvalidField("password_hash", "can be a bcrypt hash once all nodes run this release; send the line again then")
+	}
+	return users.ImportedCredentials(l.id, credential, l.user.PasswordHash, l.user.Email)
 }

@@ -34,12 +34,13 @@ type act struct {
 	exists    bool // a row was there that must not be
 }
 
-// write writes acts, those of a partition together.
-func (t *taking) write(ctx context.Context, acts []*act, serial bool) error {
+// write writes acts, those of a partition together. One owner checks all writes of a partition, so
+// of two runs of a file only one makes a row.
+func (t *taking) write(ctx context.Context, acts []*act) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(writers)
 	for _, together := range t.pack(acts) {
-		group.Go(func() error { return t.writeTogether(ctx, together, serial) })
+		group.Go(func() error { return t.writeTogether(ctx, together) })
 	}
 	return group.Wait()
 }
@@ -76,8 +77,8 @@ func (t *taking) pack(acts []*act) (writes [][]*act) {
 
 // writeTogether writes acts of one partition. If a row exists that must not, it finds out whose
 // by halves.
-func (t *taking) writeTogether(ctx context.Context, acts []*act, serial bool) error {
-	w := store.Write{Serial: serial}
+func (t *taking) writeTogether(ctx context.Context, acts []*act) error {
+	w := store.Write{Serial: true}
 	for _, a := range acts {
 		w.Mutations = append(w.Mutations, a.mutations...)
 	}
@@ -93,7 +94,7 @@ func (t *taking) writeTogether(ctx context.Context, acts []*act, serial bool) er
 		return nil
 	}
 	half := len(acts) / 2
-	return cmp.Or(t.writeTogether(ctx, acts[:half], serial), t.writeTogether(ctx, acts[half:], serial))
+	return cmp.Or(t.writeTogether(ctx, acts[:half]), t.writeTogether(ctx, acts[half:]))
 }
 
 // read returns the rows of keys, in their order.

@@ -118,8 +118,8 @@ func listingOf(_ *view, k store.Key, row crdt.Row) (any, error) {
 
 // since returns when a row was made.
 func since(row crdt.Row) time.Time {
-	birth, _ := row.First()
-	return birth.Time.Time()
+	at, _ := schema.Since(row)
+	return at
 }
 
 // Filter selects what a reader is told.

@@ -113,8 +113,11 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 			return err
 		}
 		err = n.each(store.Range{Slot: slot, Family: family}, func(e store.Entry) error {
-			first, _ := e.Row.First()
-			if i := act(schema.Account(e.Key), first.Time.Time()); i >= 0 {
+			since, known := schema.Since(e.Row)
+			if known { // an import is no activity of the account
+				act(schema.Account(e.Key), since)
+			}
+			if i := at(n.span.periods, since); i >= 0 {
 				counted(&n.sum.Periods[i])
 			}
 			return nil

@@ -26,6 +26,22 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 	return s.renew(ctx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
 }
 
+// rehash replaces the hash with which an account was imported. Like Reset, it uses that hash up, so
+// it cannot overwrite a password that was set meanwhile.
+func (s *Service) rehash(ctx context.Context, a account, password string) error {
+	ctx, cancel := context.WithTimeout(ctx, noteTime)
+	defer cancel()
+	phc, err := s.passwords.hash(ctx, password)
+	if err != nil {
+		return err
+	}
+	w, err := s.spending(ctx, a.user.ID, a.user.CreatedAt, a.PHC)
+	if err != nil {
+		return err
+	}
+	return s.secure(ctx, a.user.ID, w.Mutations, schema.Text(schema.FieldHash, phc))
+}
+
 // LogOutEverywhere ends all sessions of who.
 func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity) error {
 	if who.Anonymous() {

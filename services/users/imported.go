@@ -3,27 +3,26 @@ package users
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// Imported returns the mutations that make an account which comes from elsewhere, and its
-// username as it is compared. The claim to that is up to the caller, and comes first. PHC is the
-// hash of the password; if it is empty, nobody can log in. The error is Invalid if an account
-// cannot be like this.
-func Imported(u social.User, phc string, now time.Time) (ms []store.Mutation, username string, err error) {
-	u.Username, u.Bio = social.FoldName(u.Username), text.Lines(u.Bio)
+// Imported returns the mutations that make an imported account, and its username as it is
+// compared. The claim to that is up to the caller, and comes first. Nobody can log in before
+// ImportedCredentials were written. The error is Invalid if an account cannot be like this.
+func Imported(u social.User, now time.Time) (ms []store.Mutation, username string, err error) {
+	u.Username, _ = cutName(u.Username)
+	u.Bio = text.Lines(u.Bio)
 	patch := social.UserPatch{
 		Username: &u.Username, DisplayName: &u.DisplayName, Bio: &u.Bio, Avatar: &u.Avatar, Header: &u.Header, Fields: u.Fields,
 	}
 	if err := validatePatch(patch); err != nil {
-		return nil, "", err
-	}
-	if err := CheckHash(phc); err != nil {
 		return nil, "", err
 	}
 	if _, err := endedPictures(social.User{}, patch); err != nil {
@@ -42,20 +41,33 @@ func Imported(u social.User, phc string, now time.Time) (ms []store.Mutation, us
 		account.Fields = append(account.Fields, store.FieldValue{ID: schema.FieldProfile, Value: schema.EncodeProfile(*u.Fields)})
 	}
 	return []store.Mutation{
-		account, {Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, phc)},
+		account, {Key: schema.Credential(u.ID), Op: store.Put, Value: schema.EncodeCredential(u.Username, "")},
 	}, u.Username, nil
 }
 
-// CheckHash returns an Invalid error if passwords cannot be compared with a hash. An empty one
-// is none.
-func CheckHash(phc string) error {
-	if phc == "" {
-		return nil
+// ImportedCredentials returns the fields of the credential, and further rows, that give an imported
+// account the hash of a password and a confirmed e-mail address. Either may be empty. What the
+// credential has, or had, stays as it is. The error is Invalid if one of them cannot be used.
+func ImportedCredentials(user string, credential crdt.Row, hash, address string) (fields []store.FieldValue, ms []store.Mutation, err error) {
+	if hash = strings.TrimSpace(hash); hash != "" {
+		if _, _, _, err := parsePHC(hash); err != nil && !isBcrypt(hash) {
+			return nil, nil, social.InvalidField("password_hash", "must be a bcrypt hash ($2a$, $2b$ or $2y$) of a cost up to 15, or an Argon2id hash "+
+				"in PHC format of at most 64 MiB and 10 passes; leave others out, and give the account an email to set a password with")
+		}
+		if had, _ := schema.DecodeCredential(credential); had.PHC == "" {
+			fields = append(fields, schema.Text(schema.FieldHash, hash))
+		}
 	}
-	if _, _, _, err := parsePHC(phc); err != nil {
-		return social.InvalidField("password_hash", "must be an Argon2id hash in PHC format, of at most 64 MiB and 10 passes: %v", err)
+	if strings.TrimSpace(address) != "" {
+		if address, err = addressOf(address); err != nil {
+			return nil, nil, err
+		}
+		if _, had := credential.Field(schema.FieldEmail); !had {
+			fields = append(fields, schema.Text(schema.FieldEmail, address))
+			ms = append(ms, store.Mutation{Key: schema.Address(user, address), Op: store.Put})
+		}
 	}
-	return nil
+	return fields, ms, nil
 }
 
 // Claim claims a username for an account that is about to be made, also after an earlier

@@ -7,11 +7,13 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
 
 	"golang.org/x/crypto/argon2"
+	"golang.org/x/crypto/bcrypt"
 	"golang.org/x/text/unicode/norm"
 
 	"grapevine/services/platform/text"
@@ -69,22 +71,28 @@ func newHasher(cfg Config) (*hasher, error) {
 	}, cfg.HashCost.verify()
 }
 
-// derive waits for its turn and computes a hash. It fails with Overloaded if too many
-// wait.
-func (h *hasher) derive(ctx context.Context, password string, salt []byte, c Cost, size uint32) ([]byte, error) {
+// derive computes an Argon2id hash.
+func (h *hasher) derive(ctx context.Context, password string, salt []byte, c Cost, size uint32) (hash []byte, err error) {
+	err = h.inTurn(ctx, func() { hash = argon2.IDKey([]byte(password), salt, c.Time, c.Memory, c.Threads, size) })
+	return hash, err
+}
+
+// inTurn waits for its turn and calls compute. It fails with Overloaded if too many wait.
+func (h *hasher) inTurn(ctx context.Context, compute func()) error {
 	select {
 	case h.waiting <- struct{}{}:
 	default:
-		return nil, social.Errorf(social.Overloaded, "too many log-ins are waiting; try again shortly")
+		return social.Errorf(social.Overloaded, "too many log-ins are waiting; try again shortly")
 	}
 	defer func() { <-h.waiting }()
 	select {
 	case h.running <- struct{}{}:
 	case <-ctx.Done():
-		return nil, fmt.Errorf("wait to hash a password: %w", ctx.Err())
+		return fmt.Errorf("wait to hash a password: %w", ctx.Err())
 	}
 	defer func() { <-h.running }()
-	return argon2.IDKey([]byte(password), salt, c.Time, c.Memory, c.Threads, size), nil
+	compute()
+	return nil
 }
 
 // hash returns a password's hash in PHC string format.
@@ -110,7 +118,7 @@ func Hash(password string, c Cost) string {
 	return phcOf(c, salt, argon2.IDKey([]byte(text.Password(password)), salt, c.Time, c.Memory, c.Threads, hashBytes))
 }
 
-// verify reports whether a password matches a PHC string. An empty string matches none,
+// verify reports whether a password matches a PHC or bcrypt string. An empty string matches none,
 // but takes as long as a wrong password. Earlier builds hashed passwords as they were
 // typed, which is composed or decomposed.
 func (h *hasher) verify(ctx context.Context, password, phc string) (ok bool, err error) {
@@ -132,6 +140,11 @@ func (h *hasher) matches(ctx context.Context, password, phc string) (bool, error
 		_, err := h.derive(ctx, password, make([]byte, saltBytes), h.cost, hashBytes)
 		return false, err
 	}
+	if isBcrypt(phc) {
+		var mismatch error
+		err := h.inTurn(ctx, func() { mismatch = bcrypt.CompareHashAndPassword([]byte(phc), []byte(password)) })
+		return err == nil && mismatch == nil, err
+	}
 	cost, salt, want, err := parsePHC(phc)
 	if err != nil {
 		return false, err
@@ -142,6 +155,12 @@ func (h *hasher) matches(ctx context.Context, password, phc string) (bool, error
 	}
 	return subtle.ConstantTimeCompare(got, want) == 1, nil
 }
+
+// bcryptHash matches the hashes that imported accounts may have. Their cost is 4 to 15: checking a
+// password takes two seconds at 15, and twice as long with each step.
+var bcryptHash = regexp.MustCompile(`^\$2[aby]\$(0[4-9]|1[0-5])\$[./A-Za-z0-9]{53}$`)
+
+func isBcrypt(hash string) bool { return bcryptHash.MatchString(hash) }
 
 // parsePHC parses an Argon2id PHC string and checks its parameters, which determine the
 // work of a verification.

@@ -119,6 +119,9 @@ func (s *Service) LogIn(ctx context.Context, username, password, code, device st
 	if err != nil {
 		return social.Session{}, err
 	}
+	if isBcrypt(a.PHC) {
+		_ = s.rehash(ctx, a, password) // the next log-in tries again
+	}
 	session, who := s.session(a.user, a.Generation)
 	s.note(ctx, who, device)
 	return session, nil

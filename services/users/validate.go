@@ -52,11 +52,10 @@ func validatePassword(field, p string) error {
 	return nil
 }
 
-// possible reports whether an account can have a password. Earlier builds counted the
-// characters as they were typed, and allowed control characters.
+// possible reports whether an account can have a password. Imported ones may be shorter than new
+// ones, and earlier builds counted the characters as they were typed, and allowed control characters.
 func possible(p string) bool {
-	n := utf8.RuneCountInString(p)
-	return utf8.ValidString(p) && n >= social.MinPassword && n <= social.MaxPassword || validatePassword("", p) == nil
+	return p != "" && utf8.ValidString(p) && utf8.RuneCountInString(p) <= social.MaxPassword || validatePassword("", p) == nil
 }
 
 // validatePicture accepts what a page can show safely: an https URL, or an id that cannot

@@ -1,0 +1,132 @@
+package bulk
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/services/social"
+)
+
+// Databases do not dump quite what social.BulkUser and the types beside it declare. This file turns
+// the one into the other.
+
+// unwrapped returns a line without the brackets and commas of an array with an object on each line,
+// as json_agg and sqlite3 -json write it.
+func unwrapped(line []byte) []byte {
+	return bytes.TrimRight(bytes.TrimLeft(bytes.TrimSpace(line), "[, \t"), "], \t")
+}
+
+// normalize returns the type of a line, and the line as that type declares it: without members that
+// are null, with numbers as text, and with its time in RFC 3339.
+func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ error) {
+	var raw map[string]json.RawMessage
+	if err := json.Unmarshal(line, &raw); err != nil {
+		if bytes.Contains(line, []byte(`\\"`)) {
+			return "", nil, social.Errorf(social.Invalid, "the backslashes of the line are doubled, as COPY and mysql --batch do; dump with psql -At or mysql --raw")
+		}
+		return "", nil, malformed(err)
+	}
+	members := make(map[string]any, len(raw))
+	for name, value := range raw {
+		text, isNumber := string(value), value[0] == '-' || '0' <= value[0] && value[0] <= '9'
+		switch name = strings.ToLower(name); {
+		case text == "null":
+		case name == "created_at":
+			_ = json.Unmarshal(value, &text) // what is no string stays as it is written
+			at, err := parseTime(strings.TrimSpace(text), zone)
+			if err != nil {
+				return "", nil, err
+			}
+			members[name] = at
+		case name == "type":
+			kind = strings.ToLower(strings.Trim(text, `"`))
+		case name == "visibility":
+			members[name] = json.RawMessage(bytes.ToLower(value))
+		case isNumber && slices.Contains(idMembers, name):
+			whole, fraction, _ := strings.Cut(text, ".")
+			if strings.Trim(fraction, "0") != "" || strings.ContainsAny(whole, "eE") {
+				return "", nil, social.InvalidField(name, "must be a text or a whole number with all its digits, not %.40s", text)
+			}
+			members[name] = whole
+		case isNumber:
+			members[name] = text
+		default:
+			members[name] = value
+		}
+	}
+	normal, err := json.Marshal(members)
+	return kind, normal, err
+}
+
+// idMembers are the members that hold ids. 17, 17.0 and "17" are the same id.
+var idMembers = []string{"id", "user", "other", "author", "post", "reply_to"}
+
+// timestamp matches a date, and after it perhaps a time, and perhaps UTC or an offset.
+var timestamp = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:[.,]\d+)?)?)? ?(?:(Z|UTC|GMT|[+-][\d:]+)(?: [A-Z]+)?)?$`)
+
+// parseTime reads a time as SQL writes it, or as a number since 1970. It returns nil for what stands
+// for none: an empty text, or MySQL's zero date.
+func parseTime(text string, zone *time.Location) (*time.Time, error) {
+	if text == "" || strings.HasPrefix(text, "0000-00-00") {
+		return nil, nil
+	}
+	if n, err := strconv.ParseFloat(text, 64); err == nil {
+		return sinceEpoch(n)
+	}
+	wrong := social.InvalidField("created_at", "%.40q is no time; write 2026-01-31T15:04:05Z, 2026-01-31 15:04:05+00, or the seconds since 1970", text)
+	m := timestamp.FindStringSubmatch(strings.ToUpper(text))
+	if m == nil {
+		return nil, wrong
+	}
+	if m[4] != "" {
+		var ok bool
+		if zone, ok = Zone(m[4]); !ok {
+			return nil, wrong
+		}
+	}
+	at, err := time.ParseInLocation(time.DateTime, m[1]+" "+cmp.Or(m[2], "00:00")+cmp.Or(m[3], ":00"), cmp.Or(zone, time.UTC))
+	switch at = at.UTC(); {
+	case err != nil:
+		return nil, wrong
+	case zone == nil:
+		return nil, social.InvalidField("created_at", "%q has no time zone; name that of the file with --zone or ?zone=, such as UTC or Europe/Paris", text)
+	case at.Year() < 1970 || at.Year() > 9999:
+		return nil, social.InvalidField("created_at", "must be in the years 1970 to 9999")
+	}
+	return &at, nil
+}
+
+// sinceEpoch reads seconds since 1970 or, going by the size of the number, milli-, micro- or
+// nanoseconds. A small number is rather a date such as 20240501, or a Julian day.
+func sinceEpoch(n float64) (*time.Time, error) {
+	if !(n >= 1e8 && n < 1e19) {
+		return nil, social.InvalidField("created_at", "as a number must be the seconds since 1970 of a time after 1973, such as 1714564800; write other times as text")
+	}
+	for n >= 1e11 {
+		n /= 1000
+	}
+	return new(time.UnixMicro(int64(math.Round(n * 1e6))).UTC()), nil
+}
+
+// Zone returns the time zone of a name such as UTC or Europe/Paris, or of an offset such as +02,
+// +0200 or +02:00.
+func Zone(name string) (*time.Location, bool) {
+	if upper := strings.ToUpper(name); upper == "Z" || upper == "UTC" {
+		return time.UTC, true
+	}
+	for _, layout := range []string{"-07", "-0700", "-07:00", "-07:00:00"} {
+		if t, err := time.Parse(layout, name); err == nil {
+			_, offset := t.Zone()
+			return time.FixedZone(name, offset), true
+		}
+	}
+	zone, err := time.LoadLocation(name)
+	return zone, err == nil && name != "" && name != "Local"
+}
