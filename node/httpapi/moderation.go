@@ -94,6 +94,7 @@ func (a *api) reportRoutes() {
 		})
 	register(a, keeper, huma.Operation{
 		OperationID: "set-role", Method: http.MethodPut, Path: "/v1/users/{user}/role", Tags: tags, Summary: "Give an account a role, as an admin or the operator",
+		Description: "Only the operator changes the role of an admin. An admin may step down.",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Body client.NewRole

@@ -118,7 +118,7 @@ func malformed(err error) error {
 	case isSurplus:
 		return social.InvalidField(strings.Trim(surplus, `"`), "is not known for this type of line")
 	}
-	return social.Errorf(social.Invalid, "must be a JSON object in one line")
+	return social.Errorf(social.Invalid, "must be one JSON object, on a line of its own")
 }
 
 // checkID checks the id at the source of an account or a post.

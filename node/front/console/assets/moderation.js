@@ -73,7 +73,7 @@ const pages = {
     return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', el('span', { class: 'pill failing' }, u.standing)), words(u.bio),
       actions({ user: u.id }, u.standing === 'pending' ? ['approve', 'delete'] : ['warn', u.standing ? 'restore' : 'silence', 'suspend', 'delete']),
       el('div', { class: 'row answers' }, reset('Reset the password', ''), isAdmin() && reset('Reset it and two-factor', '?two_factor=true')), link),
-    isAdmin() && card('role', (f) => call('PUT', `/v1/users/${u.id}/role`, f).then(() => say('Saved')), 'Save', choice('Role', 'role', { member: 'Member', moderator: 'Moderator', admin: 'Admin' }, u.role)), find];
+    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && card('role', (f) => call('PUT', `/v1/users/${u.id}/role`, f).then(() => say('Saved')), 'Save', choice('Role', 'role', { member: 'Member', moderator: 'Moderator', admin: 'Admin' }, u.role)), find];
   },
   async post(id) {
     const p = await get(`/v1/posts/${part(id)}`).catch((error) => { if (error.status !== 404) throw error; });

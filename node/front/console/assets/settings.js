@@ -28,7 +28,7 @@ function profile(user, path) {
     say('Saved');
   },
   field('Name shown', line('display-name', 'display_name', { maxlength: 64, dir: 'auto' })),
-  field('Username', line('username', 'username', { maxlength: 32, required: true, pattern: ' *[A-Za-z0-9_]+ *', title: 'Letters, digits and _', autocapitalize: 'none', spellcheck: 'false' }), 'Links and mentions use it'),
+  field('Username', line('username', 'username', { maxlength: 32, required: true, pattern: ' *@?[A-Za-z0-9_]+ *', title: 'Letters, digits and _', autocapitalize: 'none', spellcheck: 'false' }), 'Links and mentions use it'),
   field('About you', el('textarea', { id: 'bio', name: 'bio', rows: 3, maxlength: 500, dir: 'auto', value: user.bio })),
   choose('Upload your picture', 'avatar'), field('Picture', line('avatar', 'avatar', address), 'Or the address of a picture on the web'),
   choose('Upload a wide picture', 'header'), field('Wide picture above your profile', line('header', 'header', address)),
