@@ -95,6 +95,7 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 			x.Fail(err)
 			return
 		}
+		restorePlus(r.URL, op.Parameters)
 		err := h(x)
 		switch {
 		case err == nil:

@@ -155,6 +155,10 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 	if need != anyone {
 		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(need))
 	}
+	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
+		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
+		next(ctx)
+	})
 	huma.Register(a.huma, op, handling(a, &op, h))
 }
 

@@ -2,8 +2,12 @@ package httpapi
 
 import (
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/front/gateway"
 )
@@ -33,4 +37,26 @@ func unescaped(part string) (text string, ok bool) {
 		return "", false
 	}
 	return text, true
+}
+
+// restorePlus repairs the times in a query. A + in a query means a space, but
+// people write since=2026-01-05T15:00:00+02:00 unescaped, and a time has no space there.
+func restorePlus(u *url.URL, declared []*huma.Param) {
+	if !strings.Contains(u.RawQuery, "+") && !strings.Contains(u.RawQuery, "%20") {
+		return
+	}
+	pairs := strings.Split(u.RawQuery, "&")
+	for i, pair := range pairs {
+		name, escaped, _ := strings.Cut(pair, "=")
+		value, ok := unescaped(escaped)
+		at := slices.IndexFunc(declared, func(p *huma.Param) bool { return p.In == "query" && p.Name == name && p.Schema != nil })
+		if !ok || at < 0 || declared[at].Schema.Format != "date-time" {
+			continue
+		}
+		if strings.Index(value, " ") == len(time.DateOnly) { // RFC 3339 allows it in place of the T
+			value = strings.Replace(value, " ", "T", 1)
+		}
+		pairs[i] = name + "=" + url.QueryEscape(strings.ReplaceAll(value, " ", "+"))
+	}
+	u.RawQuery = strings.Join(pairs, "&")
 }
