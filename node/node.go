@@ -157,7 +157,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.startFanout(metrics); err != nil {
 		return err
 	}
-	n.cached = cachesOf(accounts, relations, texts, timelines, n.fanout)
+	encoder, err := httpapi.NewPostEncoder()
+	if err != nil {
+		return fmt.Errorf("cache of encoded posts: %w", err)
+	}
+	n.cached = cachesOf(encoder, accounts, relations, texts, timelines, n.fanout)
 	if err := metrics.Register(n.cached); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
@@ -211,7 +215,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
 		Log: n.log, Metrics: metrics, Process: n.deps.Process,
-		Gateway: gw, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
+		Gateway: gw, Encoder: encoder, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
 	}
 	if err := n.followLogIns(); err != nil {
 		return err

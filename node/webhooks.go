@@ -24,15 +24,41 @@ func (n *Node) permitted() func(netip.Addr) bool {
 	return outbound.Public
 }
 
-// content implements webhooks.Content.
+// content implements webhooks.Content: the bodies of webhooks have the JSON of /v1.
 type content struct {
-	*notify.Service
+	inbox *notify.Service
 	posts *posts.Service
+}
+
+// Notifications implements webhooks.Content.
+func (c content) Notifications(ctx context.Context, who social.Identity, ids []string) ([]json.RawMessage, error) {
+	return encodeEach(c.inbox.Notifications(ctx, who, ids))
+}
+
+// Messages implements webhooks.Content.
+func (c content) Messages(ctx context.Context, who social.Identity, channel string, ids []string) ([]json.RawMessage, error) {
+	return encodeEach(c.inbox.Messages(ctx, who, channel, ids))
+}
+
+// Public implements webhooks.Content.
+func (c content) Public(ctx context.Context, user string, ids []string) ([]json.RawMessage, error) {
+	return encodeEach(c.inbox.Public(ctx, user, ids))
 }
 
 // Select implements webhooks.Content.
 func (c content) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
-	return c.posts.Select(ctx, viewer, ids, f)
+	return encodeEach(c.posts.Select(ctx, viewer, ids, f))
+}
+
+// encodeEach returns the JSON of each item, and nil for a nil one.
+func encodeEach[T any](items []*T, err error) ([]json.RawMessage, error) {
+	all := make([]json.RawMessage, len(items))
+	for i, item := range items {
+		if item != nil && err == nil {
+			all[i], err = social.JSON(item)
+		}
+	}
+	return all, err
 }
 
 // Withdrawn implements webhooks.Content.

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 
 	"grapevine/services/social"
 	"grapevine/store"
@@ -53,14 +52,14 @@ func (f fakePosts) Pin(ctx context.Context, who social.Identity, id string) erro
 func (f fakePosts) Unpin(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Next: "more"}, f.do(ctx, who, cut)
+func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
 }
-func (f fakePosts) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Next: "more"}, f.do(ctx, who, cut)
+func (f fakePosts) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
 }
-func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Next: "more"}, f.named(ref).do(ctx, who, cut)
+func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: "more"}, f.named(ref).do(ctx, who, cut)
 }
 
 func (f fakeModeration) Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error) {

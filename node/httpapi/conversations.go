@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -11,11 +10,10 @@ import (
 	"grapevine/services/social"
 )
 
-// Conversations manages the direct posts of accounts. Encoded posts are the JSON of
-// social.Post.
+// Conversations manages the direct posts of accounts.
 type Conversations interface {
-	List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Conversation[json.RawMessage]], error)
-	Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[json.RawMessage], error)
+	List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Conversation[*social.Post]], error)
+	Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error)
 	Read(ctx context.Context, who social.Identity, id, upTo string) error
 }
 
@@ -45,7 +43,7 @@ func (a *api) conversationRoutes() {
 		ConversationInput
 		Paging
 	}) (*rawReply, error) {
-		return pageOfPosts(a.Conversations.Posts(ctx, viewer(ctx), in.ID, in.cut()))
+		return a.pageOfPosts(a.Conversations.Posts(ctx, viewer(ctx), in.ID, in.cut()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "read-conversation", Method: http.MethodPost, Path: "/v1/conversations/{id}/read", Tags: tags,

@@ -81,14 +81,6 @@ func (w *world) filtered(only social.PostFilter) *world {
 	return w
 }
 
-func encodedHello() json.RawMessage {
-	b, err := json.Marshal(hello)
-	if err != nil {
-		panic(err)
-	}
-	return b
-}
-
 type fakeUsers struct{ *world }
 
 func (f fakeUsers) Create(ctx context.Context, in social.NewUser) (social.Session, error) {
@@ -258,8 +250,8 @@ func (f fakePosts) Create(ctx context.Context, who social.Identity, in social.Ne
 	f.new = in
 	return hello, f.write(ctx, who)
 }
-func (f fakePosts) EncodedOne(ctx context.Context, viewer social.Identity, id string) (json.RawMessage, error) {
-	return encodedHello(), f.named(id).do(ctx, viewer, social.Cut{})
+func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
+	return &hello, f.named(id).do(ctx, viewer, social.Cut{})
 }
 func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _ social.PostPatch) (social.Post, error) {
 	return hello, f.named(id).write(ctx, who)
@@ -267,8 +259,8 @@ func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _
 func (f fakePosts) Delete(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Items: []json.RawMessage{encodedHello()}, Next: "more"}, f.named(ref).filtered(only).do(ctx, viewer, cut)
+func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(ref).filtered(only).do(ctx, viewer, cut)
 }
 func (f fakePosts) Like(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
@@ -288,9 +280,9 @@ func (f fakePosts) Likes(ctx context.Context, viewer social.Identity, id string,
 func (f fakePosts) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
 }
-func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[json.RawMessage], error) {
-	return social.Thread[json.RawMessage]{
-		Ancestors: []json.RawMessage{encodedHello(), encodedHello()}, Post: encodedHello(), Next: "n.1",
+func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[*social.Post], error) {
+	return social.Thread[*social.Post]{
+		Ancestors: []*social.Post{&hello, &hello}, Post: &hello, Next: "n.1",
 	}, f.named(id).do(ctx, viewer, cut)
 }
 func (f fakePosts) History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error) {
@@ -299,17 +291,17 @@ func (f fakePosts) History(ctx context.Context, viewer social.Identity, id strin
 
 type fakeTimelines struct{ *world }
 
-func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Items: []json.RawMessage{encodedHello(), encodedHello()}, Next: "n\"1", Prev: "p\"1"}, f.filtered(only).do(ctx, who, cut)
+func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello, &hello}, Next: "n\"1", Prev: "p\"1"}, f.filtered(only).do(ctx, who, cut)
 }
-func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Items: []json.RawMessage{encodedHello()}, Next: "more"}, f.filtered(only).do(ctx, who, cut)
+func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.filtered(only).do(ctx, who, cut)
 }
-func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Items: []json.RawMessage{encodedHello()}, Next: "more"}, f.named(tag).filtered(only).do(ctx, viewer, cut)
+func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(tag).filtered(only).do(ctx, viewer, cut)
 }
-func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], store.Coverage, error) {
-	return social.Page[json.RawMessage]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.filtered(only).do(ctx, viewer, cut)
+func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], store.Coverage, error) {
+	return social.Page[*social.Post]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.filtered(only).do(ctx, viewer, cut)
 }
 
 type fakeCluster struct{ *world }
@@ -377,6 +369,9 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 	}
 	var err error
 	if c.Gateway, err = gateway.New(g); err != nil {
+		t.Fatal(err)
+	}
+	if c.Encoder, err = NewPostEncoder(); err != nil {
 		t.Fatal(err)
 	}
 	h, err := New(c)

@@ -23,7 +23,7 @@ import (
 
 //go:generate go test -run TestTheCommittedOpenAPIDocumentIsCurrent -update .
 
-// Config configures the API. The services, from Users to Inspector, and the Gateway are required.
+// Config configures the API. The services, from Users to Inspector, Gateway and Encoder are required.
 type Config struct {
 	Users         Users
 	Graph         Graph
@@ -53,6 +53,7 @@ type Config struct {
 	Backups       Backups
 	Inspector     Inspector
 	Gateway       *gateway.Gateway
+	Encoder       *PostEncoder
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
 	// SealKey is the key, the same on all nodes, from which that of cursors and event ids is

@@ -119,6 +119,6 @@ func (a *api) listMemberRoutes(tags []string) {
 		ListInput
 		PostFilter
 	}) (*rawReply, error) {
-		return pageOfPosts(a.Timelines.List(ctx, viewer(ctx), in.ID, in.filter(), in.cut()))
+		return a.pageOfPosts(a.Timelines.List(ctx, viewer(ctx), in.ID, in.filter(), in.cut()))
 	})
 }

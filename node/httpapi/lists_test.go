@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -39,8 +38,8 @@ func (f fakeLists) Remove(ctx context.Context, who social.Identity, id, ref stri
 	return f.named(id, ref).write(ctx, who)
 }
 
-func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return social.Page[json.RawMessage]{Items: []json.RawMessage{encodedHello()}, Next: "more"}, f.named(list).filtered(only).do(ctx, who, cut)
+func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(list).filtered(only).do(ctx, who, cut)
 }
 
 func TestAListIsRefusedWithoutAGoodTitle(t *testing.T) {

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -11,10 +10,9 @@ import (
 	"grapevine/services/social"
 )
 
-// Notifications manages notifications and channels. Encoded posts are the JSON of
-// social.Post.
+// Notifications manages notifications and channels.
 type Notifications interface {
-	List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[json.RawMessage], error)
+	List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error)
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Read(ctx context.Context, who social.Identity, upTo string) error
 	Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error)
@@ -109,9 +107,6 @@ func (a *api) notifications(ctx context.Context, in *struct {
 	p, err := a.Notifications.List(ctx, viewer(ctx), in.Grouped, in.cut())
 	if err != nil {
 		return nil, err
-	}
-	if p.Items == nil {
-		p.Items = []social.Notification[json.RawMessage]{}
 	}
 	return marshalPage(&p.Page, &p)
 }

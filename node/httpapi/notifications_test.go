@@ -13,16 +13,16 @@ import (
 
 type fakeNotifications struct{ *world }
 
-func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[json.RawMessage], error) {
-	n := social.Notification[json.RawMessage]{
-		ID: postID, Kind: social.NotifyLike, Actors: []social.User{alice}, Count: 1, Post: encodedHello(), CreatedAt: madeAt,
+func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error) {
+	n := social.Notification[*social.Post]{
+		ID: postID, Kind: social.NotifyLike, Actors: []social.User{alice}, Count: 1, Post: &hello, CreatedAt: madeAt,
 	}
 	if grouped {
 		n.Count, n.GroupKey = 4, "like:"+postID
 	}
-	p := social.NotificationPage[json.RawMessage]{Unread: 3}
+	p := social.NotificationPage[*social.Post]{Unread: 3}
 	p.Next = "more"
-	p.Items = []social.Notification[json.RawMessage]{n, {ID: postID, Kind: social.NotifyFollow, Actors: []social.User{alice}, Count: 1}}
+	p.Items = []social.Notification[*social.Post]{n, {ID: postID, Kind: social.NotifyFollow, Actors: []social.User{alice}, Count: 1}}
 	return p, f.do(ctx, who, cut)
 }
 func (f fakeNotifications) Unread(ctx context.Context, who social.Identity) (int, error) {

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json"
 	"net/http"
 	"reflect"
 
@@ -13,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// rawReply is JSON that a service has encoded.
+// rawReply is JSON that its handler has encoded.
 type rawReply struct {
 	Body []byte
 
@@ -84,32 +83,6 @@ func marshalPage[T any](p *social.Page[T], whole any) (*rawReply, error) {
 		return nil, err
 	}
 	return rawPage(b[:len(b)-1], next, prev), nil
-}
-
-// encodePage encodes a page of encoded items. Extra, if not empty, has more members of
-// the object, encoded, without the leading comma.
-func encodePage(p social.Page[json.RawMessage], extra string) *rawReply {
-	size := 2*(len(p.Next)+len(p.Prev)) + len(extra) + 128 // cursors grow when they are sealed
-	for _, item := range p.Items {
-		size += len(item) + 1
-	}
-	b := append(make([]byte, 0, size), `{"items":[`...)
-	b = appendItems(b, p.Items)
-	b = append(b, ']')
-	if extra != "" {
-		b = append(append(b, ','), extra...)
-	}
-	return rawPage(b, p.Next, p.Prev)
-}
-
-func appendItems(b []byte, items []json.RawMessage) []byte {
-	for i, item := range items {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = append(b, item...)
-	}
-	return b
 }
 
 // appendText appends a string member to an object that already has one, unless the string

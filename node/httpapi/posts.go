@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
@@ -32,8 +31,12 @@ func (a *api) postRoutes() {
 		OperationID: "get-post", Method: http.MethodGet, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Get a post",
 	}), func(ctx context.Context, in *PostInput) (*rawReply, error) {
-		post, err := a.Posts.EncodedOne(ctx, viewer(ctx), in.ID)
-		return raw(post), err
+		post, err := a.Posts.View(ctx, viewer(ctx), in.ID)
+		if err != nil {
+			return nil, err
+		}
+		body, err := a.Encoder.encode(post)
+		return raw(body), err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "edit-post", Method: http.MethodPatch, Path: "/v1/posts/{id}", Tags: tags,
@@ -54,7 +57,7 @@ func (a *api) postRoutes() {
 		PostSpan
 		TagFilter
 	}) (*rawReply, error) {
-		return pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), in.User, in.filter("", in.Tag), in.cut()))
+		return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), in.User, in.filter("", in.Tag), in.cut()))
 	})
 }
 
@@ -161,13 +164,13 @@ func (a *api) collectionRoutes() {
 		})
 	}
 	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), func(ctx context.Context, in *Paging) (*rawReply, error) {
-		return pageOfPosts(a.Posts.Bookmarks(ctx, viewer(ctx), in.cut()))
+		return a.pageOfPosts(a.Posts.Bookmarks(ctx, viewer(ctx), in.cut()))
 	})
 	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you like"), func(ctx context.Context, in *Paging) (*rawReply, error) {
-		return pageOfPosts(a.Posts.Liked(ctx, viewer(ctx), in.cut()))
+		return a.pageOfPosts(a.Posts.Liked(ctx, viewer(ctx), in.cut()))
 	})
 	register(a, visitor, listing("list-pins", "/v1/users/{user}/pins", "List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
-		return pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, in.cut()))
+		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, in.cut()))
 	})
 }
 
@@ -203,13 +206,11 @@ func (a *api) thread(ctx context.Context, in *PartsInput) (*rawReply, error) {
 	if err != nil {
 		return nil, err
 	}
-	return encodeThread(t), nil
-}
-
-// encodeThread encodes a thread of encoded posts.
-func encodeThread(t social.Thread[json.RawMessage]) *rawReply {
-	b := appendItems([]byte(`{"ancestors":[`), t.Ancestors)
-	b = append(append(b, `],"post":`...), t.Post...)
-	b = appendItems(append(b, `,"items":[`...), t.Descendants)
-	return rawPage(append(b, ']'), t.Next, "")
+	next := t.Next
+	t.Next = ""
+	b, err := social.JSON(t)
+	if err != nil {
+		return nil, err
+	}
+	return rawPage(b[:len(b)-1], next, ""), nil
 }

@@ -9,13 +9,14 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/node/client"
+	"grapevine/services/search"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
 // Search searches posts, users and hashtags, and returns how many partitions answered.
 type Search interface {
-	Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.Finding], store.Coverage, error)
+	Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[search.Finding], store.Coverage, error)
 	Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.User], store.Coverage, error)
 	Tags(ctx context.Context, in social.Search, cut social.Cut) (social.Page[social.TagFinding], store.Coverage, error)
 }
@@ -77,7 +78,12 @@ func (a *api) search(ctx context.Context, in *SearchInput) (*rawReply, error) {
 		return found(in.Type, p, shards, err)
 	default:
 		p, shards, err := a.Search.Posts(ctx, viewer(ctx), s, in.cut())
-		return found(social.SearchPosts, p, shards, err)
+		encoded := social.Page[social.Finding]{Items: make([]social.Finding, len(p.Items)), Next: p.Next, Prev: p.Prev}
+		for i := 0; i < len(p.Items) && err == nil; i++ {
+			encoded.Items[i].Highlight = p.Items[i].Highlight
+			encoded.Items[i].Post, err = a.Encoder.encode(p.Items[i].Post)
+		}
+		return found(social.SearchPosts, encoded, shards, err)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
+	"grapevine/services/search"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -18,10 +19,10 @@ type fakeSearch struct{ *world }
 
 var shards = store.Coverage{Asked: 256, Answered: 250}
 
-func (f fakeSearch) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.Finding], store.Coverage, error) {
+func (f fakeSearch) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[search.Finding], store.Coverage, error) {
 	f.search = in
-	found := social.Finding{Post: encodedHello(), Highlight: "<mark>hello</mark> &lt;b&gt;"}
-	return social.Page[social.Finding]{Items: []social.Finding{found}, Next: "more"}, shards, f.do(ctx, viewer, cut)
+	found := search.Finding{Post: &hello, Highlight: "<mark>hello</mark> &lt;b&gt;"}
+	return social.Page[search.Finding]{Items: []search.Finding{found}, Next: "more"}, shards, f.do(ctx, viewer, cut)
 }
 
 func (f fakeSearch) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.User], store.Coverage, error) {

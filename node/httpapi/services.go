@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"time"
 
@@ -75,13 +74,13 @@ type Graph interface {
 	Mutes(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error)
 }
 
-// Posts manages posts, likes and reposts. Encoded posts are the JSON of social.Post.
+// Posts manages posts, likes and reposts.
 type Posts interface {
 	Create(ctx context.Context, who social.Identity, in social.NewPost) (social.Post, error)
-	EncodedOne(ctx context.Context, viewer social.Identity, id string) (json.RawMessage, error)
+	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 	Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
-	ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error)
+	ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
 	Like(ctx context.Context, who social.Identity, id string) error
 	Unlike(ctx context.Context, who social.Identity, id string) error
 	Repost(ctx context.Context, who social.Identity, id string) error
@@ -93,10 +92,10 @@ type Posts interface {
 	Unbookmark(ctx context.Context, who social.Identity, id string) error
 	Pin(ctx context.Context, who social.Identity, id string) error
 	Unpin(ctx context.Context, who social.Identity, id string) error
-	Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[json.RawMessage], error)
-	Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[json.RawMessage], error)
-	Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[json.RawMessage], error)
-	Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[json.RawMessage], error)
+	Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error)
+	Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error)
+	Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error)
+	Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[*social.Post], error)
 	History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error)
 }
 
@@ -120,14 +119,14 @@ type Previews interface {
 	Of(ctx context.Context, viewer social.Identity, id string) (social.Preview, error)
 }
 
-// Timelines returns pages of encoded posts, newest first.
+// Timelines returns pages of posts, newest first.
 type Timelines interface {
-	Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error)
-	Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error)
-	Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error)
+	Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
+	Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
+	Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
 	// List returns the posts of the accounts in one of who's lists.
-	List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error)
-	Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], store.Coverage, error)
+	List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
+	Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], store.Coverage, error)
 }
 
 // Cluster returns the state of the cluster as the node sees it, and executes operators'

@@ -13,13 +13,11 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/front/gateway"
-	"grapevine/services/live"
 )
 
 // socket writes events to a WebSocket. Messages from the client are ignored.
 type socket struct {
 	conn *websocket.Conn
-	user string          // for whom the events are, "" for a visitor
 	gone context.Context // done when the connection is closed
 }
 
@@ -39,7 +37,7 @@ func newSocket(x *exchange) (*socket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("WebSocket: %w", err)
 	}
-	return &socket{conn: conn, user: x.who.User, gone: ignoreMessages(x.ClientContext(), conn)}, nil
+	return &socket{conn: conn, gone: ignoreMessages(x.ClientContext(), conn)}, nil
 }
 
 // ignoreMessages reads and drops what the client sends, such as the heartbeats of many
@@ -82,9 +80,9 @@ func checkHandshake(r *http.Request) error {
 
 func (s *socket) done() context.Context { return s.gone }
 
-func (s *socket) write(events []live.Event) error {
+func (s *socket) write(events []client.StreamEvent) error {
 	for _, e := range events {
-		frame, err := json.Marshal(client.StreamEvent{ID: e.ID, Event: string(e.Kind), Channel: e.Channel, User: s.user, Data: e.Data})
+		frame, err := json.Marshal(e)
 		if err != nil {
 			return err
 		}

@@ -125,7 +125,7 @@ func badEvent() error {
 // wire sends events to a client. A call fails if the client accepts nothing for
 // gateway.StallTimeout.
 type wire interface {
-	write(events []live.Event) error
+	write(events []client.StreamEvent) error
 	beat() error
 	// done returns a context that ends when the client disconnects.
 	done() context.Context
@@ -152,10 +152,7 @@ func (x *exchange) pass(s Stream, out wire) error {
 		doubted := err == nil
 		err = nil
 		if len(events) > 0 {
-			for i, e := range events {
-				events[i].ID = x.api.seals.seal(e.ID, eventOf)
-			}
-			err = out.write(events)
+			err = x.writeEvents(out, events...)
 		} else if doubted || !time.Now().Before(next) {
 			next = time.Now().Add(heartbeat)
 			if x.loggedOut(ctx) {
@@ -171,6 +168,23 @@ func (x *exchange) pass(s Stream, out wire) error {
 	}
 }
 
+// writeEvents encodes events and sends them.
+func (x *exchange) writeEvents(out wire, events ...live.Event) (err error) {
+	encoded := make([]client.StreamEvent, len(events))
+	for i, e := range events {
+		encoded[i] = client.StreamEvent{ID: x.api.seals.seal(e.ID, eventOf), Event: string(e.Kind), Channel: e.Channel, User: x.who.User}
+		if post, ok := e.Data.(*social.Post); ok {
+			encoded[i].Data, err = x.api.Encoder.encode(post)
+		} else {
+			encoded[i].Data, err = social.JSON(e.Data)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return out.write(encoded)
+}
+
 func nextBefore(ctx context.Context, s Stream, at time.Time) ([]live.Event, error) {
 	ctx, cancel := context.WithDeadline(ctx, at)
 	defer cancel()
@@ -182,11 +196,7 @@ func (x *exchange) loggedOut(ctx context.Context) bool { return !x.who.Anonymous
 
 // end sends the client the reason why its stream ends, and closes it.
 func (x *exchange) end(out wire, reason, detail string) error {
-	data, err := json.Marshal(social.StreamClosed{Reason: reason, Detail: detail})
-	if err != nil {
-		return err
-	}
-	if err := out.write([]live.Event{{Kind: live.KindClosed, Data: data}}); err != nil {
+	if err := x.writeEvents(out, live.Event{Kind: live.KindClosed, Data: social.StreamClosed{Reason: reason, Detail: detail}}); err != nil {
 		x.api.Log.Debug("a stream's client could not be told of its end", "request", x.ID(), "error", err)
 	}
 	out.close(reason)
@@ -209,7 +219,7 @@ func (w *eventWriter) close(string) {}
 
 func (w *eventWriter) beat() error { return w.send([]byte(":\n\n")) }
 
-func (w *eventWriter) write(events []live.Event) error {
+func (w *eventWriter) write(events []client.StreamEvent) error {
 	if w.x.Status() == 0 {
 		h := w.x.Header()
 		h.Set("Content-Type", eventStream)
@@ -217,7 +227,7 @@ func (w *eventWriter) write(events []live.Event) error {
 	}
 	var b []byte
 	for _, e := range events {
-		b = appendEvent(b, e, w.x.who.User)
+		b = appendEvent(b, e)
 	}
 	for piece := range slices.Chunk(b, gateway.StreamBuffer) { // each piece has its own deadline
 		if err := w.send(piece); err != nil {
@@ -240,22 +250,22 @@ func (w *eventWriter) send(b []byte) error {
 	return err
 }
 
-// appendEvent appends an event for a user in the format of server-sent events, with its
+// appendEvent appends an event in the format of server-sent events, with its
 // channel and the user in the data. Go encodes JSON without line breaks.
-func appendEvent(b []byte, e live.Event, user string) []byte {
+func appendEvent(b []byte, e client.StreamEvent) []byte {
 	if e.ID != "" {
 		b = append(append(append(b, "id: "...), e.ID...), '\n')
 	}
-	b = append(append(append(b, "event: "...), e.Kind...), "\ndata: "...)
+	b = append(append(append(b, "event: "...), e.Event...), "\ndata: "...)
 	if len(e.Data) < 3 {
 		return append(append(b, e.Data...), "\n\n"...)
 	}
 	b = append(b, '{')
-	if e.Channel != "" && e.Kind != live.KindMessage {
+	if e.Channel != "" && e.Event != string(live.KindMessage) {
 		b = append(append(append(b, `"channel":`...), quoted(e.Channel)...), ',')
 	}
-	if user != "" {
-		b = append(append(append(b, `"user":`...), quoted(user)...), ',')
+	if e.User != "" {
+		b = append(append(append(b, `"user":`...), quoted(e.User)...), ',')
 	}
 	return append(append(b, e.Data[1:]...), "\n\n"...)
 }

@@ -57,11 +57,11 @@ func (s *fakeStream) Next(ctx context.Context) ([]live.Event, error) {
 	s.told = true
 	events := []live.Event{{ID: "AQ" + s.after, Kind: live.KindOpen, Data: json.RawMessage(`{"channels":[]}`)}}
 	for _, c := range s.channels {
-		kind, data := live.KindPost, string(encodedHello())
+		kind, data := live.KindPost, any(&hello)
 		if name, ok := strings.CutPrefix(c, "channel:"); ok {
-			kind, data = live.KindMessage, `{"id":"2","channel":"`+name+`"}`
+			kind, data = live.KindMessage, json.RawMessage(`{"id":"2","channel":"`+name+`"}`)
 		}
-		events = append(events, live.Event{Kind: kind, Channel: c, Data: json.RawMessage(data)})
+		events = append(events, live.Event{Kind: kind, Channel: c, Data: data})
 	}
 	events[len(events)-1].ID = "Ag"
 	return events, nil

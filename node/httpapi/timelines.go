@@ -52,9 +52,12 @@ const directions = "Posts are sorted by id, which is by time. Use `next` as the 
 	"it returns those directly after this page, in the same order. " +
 	"If there are none yet, the page repeats `prev`, so that a client can poll with it."
 
-// pageOfPosts returns a page of encoded posts.
-func pageOfPosts(p social.Page[json.RawMessage], err error) (*rawReply, error) {
-	return encodePage(p, ""), err
+// pageOfPosts returns the reply for a page of posts.
+func (a *api) pageOfPosts(p social.Page[*social.Post], err error) (*rawReply, error) {
+	if err != nil {
+		return nil, err
+	}
+	return a.Encoder.page(p, "")
 }
 
 func (a *api) timelineRoutes() {
@@ -63,13 +66,13 @@ func (a *api) timelineRoutes() {
 		OperationID: "home-timeline", Method: http.MethodGet, Path: "/v1/timelines/home", Tags: tags,
 		Summary: "List the posts of the accounts you follow, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
-		return pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.cut()))
+		return a.pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.cut()))
 	})
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "mentions-timeline", Method: http.MethodGet, Path: "/v1/timelines/mentions", Tags: tags,
 		Summary: "List the posts that mention you, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
-		return pageOfPosts(a.Timelines.Mentions(ctx, viewer(ctx), in.filter(), in.cut()))
+		return a.pageOfPosts(a.Timelines.Mentions(ctx, viewer(ctx), in.filter(), in.cut()))
 	})
 	register(a, visitor, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "tag-timeline", Method: http.MethodGet, Path: "/v1/timelines/tags/{tag}", Tags: tags,
@@ -79,7 +82,7 @@ func (a *api) timelineRoutes() {
 		PostSpan
 		AuthorFilter
 	}) (*rawReply, error) {
-		return pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.filter(in.Author, ""), in.cut()))
+		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.filter(in.Author, ""), in.cut()))
 	})
 	register(a, visitor, replies[client.PublicPage](a, huma.Operation{
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
@@ -96,5 +99,5 @@ func (a *api) publicTimeline(ctx context.Context, in *PostFilter) (*rawReply, er
 	if err != nil {
 		return nil, err
 	}
-	return encodePage(p, `"shards":`+string(c)), nil
+	return a.Encoder.page(p, `,"shards":`+string(c))
 }

@@ -8,7 +8,6 @@ package conversations
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,9 +19,9 @@ import (
 
 // Posts renders posts.
 type Posts interface {
-	// Select returns posts as JSON, in a slice as long as ids. It returns nil for a post
+	// Select returns posts in a slice as long as ids. It returns nil for a post
 	// that does not exist, that the viewer may not see, or that the filter excludes.
-	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error)
+	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
 }
 
 // Directory finds users.
@@ -43,7 +42,7 @@ type Service struct {
 func New(rows store.Rows, posts Posts, users Directory) *Service { return &Service{rows, posts, users} }
 
 // shown is a conversation as it is served.
-type shown = social.Conversation[json.RawMessage]
+type shown = social.Conversation[*social.Post]
 
 // unmuted leaves out what accounts write that the viewer mutes, as in timelines.
 var unmuted = social.PostFilter{Unmuted: true}
@@ -93,7 +92,7 @@ const chunk = 100
 type entry struct {
 	id string
 	schema.Directed
-	post json.RawMessage
+	post *social.Post
 }
 
 func (s *Service) scan(ctx context.Context, who social.Identity, after string, older bool, limit int) ([]entry, error) {
@@ -155,11 +154,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, last []entry) (
 	var all []string
 	for i, e := range last {
 		keys[i] = schema.ConversationRead(who.User, e.Conversation)
-		var post struct{ Mentions []string }
-		if err := json.Unmarshal(e.post, &post); err != nil {
-			return nil, fmt.Errorf("read post %s: %w", e.id, err)
-		}
-		people[i] = others(who.User, append(post.Mentions, e.By))
+		people[i] = others(who.User, slices.Concat(e.post.Mentions, []string{e.By}))
 		all = append(all, people[i]...)
 	}
 	marks, err := s.rows.GetMany(ctx, keys)
@@ -193,18 +188,18 @@ func others(user string, people []string) []string {
 
 // Posts lists the posts of one of who's conversations, newest first, as the JSON of
 // social.Post.
-func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error) {
 	if _, err := s.newest(ctx, who, id); err != nil {
-		return social.Page[json.RawMessage]{Items: []json.RawMessage{}}, err
+		return social.Page[*social.Post]{Items: []*social.Post{}}, err
 	}
-	return schema.Timeline[json.RawMessage]{
+	return schema.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			return s.within(ctx, who, id, after, older, limit)
 		},
-		Load: func(ctx context.Context, ids []string) ([]json.RawMessage, error) {
+		Load: func(ctx context.Context, ids []string) ([]*social.Post, error) {
 			return s.posts.Select(ctx, who, ids, unmuted)
 		},
-		Hidden: func(raw json.RawMessage) bool { return raw == nil },
+		Hidden: func(post *social.Post) bool { return post == nil },
 	}.Page(ctx, cut)
 }
 
@@ -272,7 +267,7 @@ func (s *Service) newest(ctx context.Context, who social.Identity, id string) (s
 			if err != nil {
 				return "", err
 			}
-			if i := slices.IndexFunc(posts, func(raw json.RawMessage) bool { return raw != nil }); i >= 0 {
+			if i := slices.IndexFunc(posts, func(post *social.Post) bool { return post != nil }); i >= 0 {
 				return ids[i], nil
 			}
 			if len(ids) < chunk {

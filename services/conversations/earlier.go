@@ -2,7 +2,6 @@ package conversations
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -69,15 +68,8 @@ func (s *Service) received(ctx context.Context, who social.Identity) (ms []store
 		if err != nil {
 			return nil, err
 		}
-		for i, raw := range posts {
-			if raw == nil {
-				continue
-			}
-			var p social.Post
-			if err := json.Unmarshal(raw, &p); err != nil {
-				return nil, fmt.Errorf("read post %s: %w", some[i], err)
-			}
-			if p.Visibility == social.Direct {
+		for _, p := range posts {
+			if p != nil && p.Visibility == social.Direct {
 				ms = append(ms, schema.NewDirect(who.User, p.ID, p.Author, p.Mentions))
 			}
 		}

@@ -1,7 +1,6 @@
 package fanout_test
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -31,9 +30,7 @@ func (w *world) talks(who social.Identity) (all []string) {
 				names = append(names, u.Username)
 			}
 			slices.Sort(names)
-			var last social.Post
-			w.must(json.Unmarshal(c.LastPost, &last))
-			line := strings.Join(names, ",") + ": " + last.Text
+			line := strings.Join(names, ",") + ": " + c.LastPost.Text
 			if c.Unread {
 				line += " *"
 			}
@@ -84,8 +81,8 @@ func TestAConversationIsReadUpToAPostOnAllDevices(t *testing.T) {
 		first, second := w.direct(ann, "one @bob", ""), w.direct(ann, "two @bob", "")
 		id := schema.ConversationID(ann.User, []string{bob.User})
 		page, err := talks.Posts(ctx, bob, id, social.Cut{Limit: 1})
-		if err != nil || len(page.Items) != 1 || !strings.Contains(string(page.Items[0]), second) || page.Next == "" {
-			t.Errorf("the newest page is %s, %v", page.Items, err)
+		if err != nil || len(page.Items) != 1 || page.Items[0].ID != second || page.Next == "" {
+			t.Errorf("the newest page is %v, %v", page.Items, err)
 		}
 		for _, c := range []struct {
 			upTo string

@@ -1,7 +1,6 @@
 package fanout_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -288,7 +287,7 @@ func (a *acts) compare() {
 func (a *acts) lists(viewer social.Identity) {
 	a.t.Helper()
 	ctx, me := a.t.Context(), viewer.User
-	type page = social.Page[json.RawMessage]
+	type page = social.Page[*social.Post]
 	type lister = func(f social.PostFilter, cut social.Cut) (page, error)
 	check := func(what string, get lister, rule func(social.Post) bool) {
 		replies := true
@@ -331,7 +330,7 @@ func (a *acts) lists(viewer social.Identity) {
 }
 
 // bothWays reads a list forwards by next and backwards by prev.
-func (a *acts) bothWays(what string, get func(social.Cut) (social.Page[json.RawMessage], error), want []string) {
+func (a *acts) bothWays(what string, get func(social.Cut) (social.Page[*social.Post], error), want []string) {
 	a.t.Helper()
 	cut := social.Cut{Limit: 1 + a.random.IntN(30)}
 	var down, up, lowest []string
@@ -357,10 +356,8 @@ func (a *acts) bothWays(what string, get func(social.Cut) (social.Page[json.RawM
 	wantIDs(a.t, what+", upwards", append(up, lowest...), want)
 }
 
-func (a *acts) ids(raw []json.RawMessage) (ids []string) {
-	for _, item := range raw {
-		var p social.Post
-		a.must(json.Unmarshal(item, &p))
+func (a *acts) ids(raw []*social.Post) (ids []string) {
+	for _, p := range raw {
 		ids = append(ids, p.ID)
 		if p.RepostOf != "" && (p.Reposted == nil || p.Reposted.ID != p.RepostOf) {
 			a.t.Errorf("repost %s shows %+v", p.ID, p.Reposted)
@@ -372,7 +369,7 @@ func (a *acts) ids(raw []json.RawMessage) (ids []string) {
 // compareOne compares one post, its counts, its thread and its history.
 func (a *acts) compareOne(viewer social.Identity, id string, p social.Post) {
 	a.t.Helper()
-	raw, err := a.posts.EncodedOne(a.t.Context(), viewer, id)
+	raw, err := a.posts.View(a.t.Context(), viewer, id)
 	if !a.n.sees(viewer.User, p) {
 		if social.KindOf(err) != social.NotFound {
 			a.t.Errorf("%s is shown: %v", id, err)
@@ -380,8 +377,7 @@ func (a *acts) compareOne(viewer social.Identity, id string, p social.Post) {
 		return
 	}
 	a.must(err)
-	var got social.Post
-	a.must(json.Unmarshal(raw, &got))
+	got := *raw
 	if !written(p) {
 		return
 	}

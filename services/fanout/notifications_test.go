@@ -292,8 +292,8 @@ func TestAnInboxKeepsTheNewest(t *testing.T) {
 			t.Errorf("%+v", page)
 			return
 		}
-		if !strings.Contains(string(page.Items[0].Post), newest) || page.Unread != social.MaxUnread {
-			t.Errorf("the newest is %s; %d unread", page.Items[0].Post, page.Unread)
+		if page.Items[0].Post.ID != newest || page.Unread != social.MaxUnread {
+			t.Errorf("the newest is %s; %d unread", page.Items[0].Post.ID, page.Unread)
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package fanout_test
 
 import (
-	"encoding/json"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -211,14 +210,10 @@ func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
 		replies := func(reader social.Identity) (count int, below []string) {
 			thread, err := w.posts.Thread(t.Context(), reader, id, social.Cut{Limit: 10})
 			w.must(err)
-			var shown social.Post
-			w.must(json.Unmarshal(thread.Post, &shown))
-			for _, raw := range thread.Descendants {
-				var p social.Post
-				w.must(json.Unmarshal(raw, &p))
+			for _, p := range thread.Descendants {
 				below = append(below, p.ID)
 			}
-			return shown.Counts.Replies, below
+			return thread.Post.Counts.Replies, below
 		}
 		for _, c := range []struct {
 			reader social.Identity

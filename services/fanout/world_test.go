@@ -2,7 +2,6 @@ package fanout_test
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -107,9 +106,7 @@ func (w *world) shown(who social.Identity) []string {
 	page, err := w.timelines.Home(w.t.Context(), who, social.PostFilter{}, social.Cut{})
 	w.must(err)
 	var ids []string
-	for _, raw := range page.Items {
-		var p social.Post
-		w.must(json.Unmarshal(raw, &p))
+	for _, p := range page.Items {
 		ids = append(ids, p.ID)
 	}
 	return ids

@@ -18,10 +18,13 @@ type act struct {
 
 // isRepeated reports whether a notification tells of an act of which the stream has told,
 // such as a like that was taken back and given again. It remembers the act.
-func (st *Stream) isRepeated(notification []byte) bool {
-	what, now := social.ActOf(notification), st.s.cfg.Now()
-	if what == "" {
+func (st *Stream) isRepeated(n *social.Notification[*social.Post]) bool {
+	if len(n.Actors) != 1 {
 		return false
+	}
+	what, now := string(n.Kind)+" "+n.Actors[0].ID, st.s.cfg.Now()
+	if n.Post != nil {
+		what += " " + n.Post.ID
 	}
 	st.acts = slices.DeleteFunc(st.acts, func(a act) bool { return now.Sub(a.at) >= social.ActTime })
 	if slices.ContainsFunc(st.acts, func(a act) bool { return a.what == what }) {

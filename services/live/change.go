@@ -1,8 +1,8 @@
 package live
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 
 	"grapevine/crdt/causal"
@@ -207,20 +207,17 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 	}
 	var events []Event
 	for _, e := range all {
-		var data json.RawMessage
+		var data any
 		if e.change.Kind == KindDeleted {
 			if seen[0] {
-				data, err = social.JSON(social.PostDeleted{ID: e.ID})
+				data = social.PostDeleted{ID: e.ID}
 			}
 			seen = seen[1:]
 		} else {
 			data, items = items[0], items[1:]
 		}
-		if data != nil && e.change.Kind == KindCounts {
-			data, err = countsOf(data)
-		}
-		if err != nil {
-			return nil, err
+		if post, ok := data.(*social.Post); ok && e.change.Kind == KindCounts {
+			data = social.PostCounted{ID: post.ID, Counts: *cmp.Or(post.Counts, &social.PostCounts{})}
 		}
 		if data == nil {
 			continue
@@ -229,15 +226,6 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 		st.s.metrics.events.WithLabelValues(string(e.change.Kind)).Inc()
 	}
 	return events, nil
-}
-
-// countsOf returns the JSON of social.PostCounted for a post.
-func countsOf(post json.RawMessage) (json.RawMessage, error) {
-	var counted social.PostCounted
-	if err := json.Unmarshal(post, &counted); err != nil {
-		return nil, err
-	}
-	return social.JSON(counted)
 }
 
 // post returns what is known of a deleted post.

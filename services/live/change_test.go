@@ -48,7 +48,7 @@ func (w *world) edit(post string) {
 
 func said(events []live.Event) (all []string) {
 	for _, e := range events {
-		all = append(all, fmt.Sprintf("%s %s %s", e.Channel, e.Kind, e.Data))
+		all = append(all, fmt.Sprintf("%s %s %s", e.Channel, e.Kind, dataOf(e)))
 	}
 	return all
 }
@@ -121,7 +121,7 @@ func TestAnActThatIsRepeatedIsToldOnce(t *testing.T) {
 		defer s.Close()
 		tell := func(kind string) {
 			id := social.NewID(3, time.Now())
-			w.acts.Store(id, fmt.Sprintf(`{"id":%q,"kind":%q,"actors":[{"id":"ann"}],"post":{"id":"p"}}`, id, kind))
+			w.acts.Store(id, kind)
 			w.put(schema.Notification(bob.User, id))
 			time.Sleep(time.Minute)
 			synctest.Wait()

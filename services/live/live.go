@@ -8,7 +8,6 @@ package live
 
 import (
 	"context"
-	"encoding/json"
 	"log/slog"
 	"time"
 
@@ -22,20 +21,20 @@ import (
 
 // Posts renders posts.
 type Posts interface {
-	// Fresh returns posts as JSON in the order of ids. An entry is nil if the post was
+	// Fresh returns posts in the order of ids. An entry is nil if the post was
 	// not found, if the viewer may not see it, or if it does not match f. absent reports
 	// that the post, or one that it refers to, was not found.
-	Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (raw []json.RawMessage, absent []bool, err error)
+	Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (posts []*social.Post, absent []bool, err error)
 	// Withdrawn reports for each deleted post whether Fresh would have returned it. Of a
 	// post, ID, Author, Visibility, Mentions, Tags and RepostOf are set.
 	Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error)
 }
 
-// Inbox renders notifications and messages as JSON in the order of ids, with nil for one
+// Inbox returns notifications and messages in the order of ids, with nil for one
 // that is gone or hidden.
 type Inbox interface {
-	Notifications(ctx context.Context, who social.Identity, ids []string) ([]json.RawMessage, error)
-	Messages(ctx context.Context, who social.Identity, channel string, ids []string) ([]json.RawMessage, error)
+	Notifications(ctx context.Context, who social.Identity, ids []string) ([]*social.Notification[*social.Post], error)
+	Messages(ctx context.Context, who social.Identity, channel string, ids []string) ([]*social.ChannelMessage, error)
 }
 
 // Store is the part of the replicated store that streams use.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -43,11 +42,11 @@ type world struct {
 
 	hidden map[string]bool // posts that nobody may see
 	early  string          // a post that only one owner has yet
-	acts   sync.Map        // notifications by id
+	acts   sync.Map        // the kinds of notifications by id
 }
 
 // Fresh renders every post as its id.
-func (w *world) Fresh(ctx context.Context, _ social.Identity, ids []string, _ social.PostFilter) ([]json.RawMessage, []bool, error) {
+func (w *world) Fresh(ctx context.Context, _ social.Identity, ids []string, _ social.PostFilter) ([]*social.Post, []bool, error) {
 	all, absent := shown(ids), make([]bool, len(ids))
 	for i, id := range ids {
 		r := store.RequestOf(ctx)
@@ -59,26 +58,39 @@ func (w *world) Fresh(ctx context.Context, _ social.Identity, ids []string, _ so
 	return all, absent, nil
 }
 
-func shown(ids []string) []json.RawMessage {
-	all := make([]json.RawMessage, len(ids))
+func shown(ids []string) []*social.Post {
+	all := make([]*social.Post, len(ids))
 	for i, id := range ids {
-		all[i] = json.RawMessage(`{"id":"` + id + `"}`)
+		all[i] = &social.Post{ID: id}
 	}
 	return all
 }
 
-func (w *world) Notifications(_ context.Context, _ social.Identity, ids []string) ([]json.RawMessage, error) {
-	all := shown(ids)
-	for i, id := range ids {
-		if act, known := w.acts.Load(id); known {
-			all[i] = json.RawMessage(act.(string))
+func (w *world) Notifications(_ context.Context, _ social.Identity, ids []string) (all []*social.Notification[*social.Post], err error) {
+	for _, id := range ids {
+		n := &social.Notification[*social.Post]{ID: id}
+		if kind, known := w.acts.Load(id); known {
+			n.Kind, n.Actors, n.Post = social.NotificationKind(kind.(string)), []social.User{{ID: "ann"}}, &social.Post{ID: "p"}
 		}
+		all = append(all, n)
 	}
 	return all, nil
 }
 
-func (w *world) Messages(_ context.Context, _ social.Identity, _ string, ids []string) ([]json.RawMessage, error) {
-	return shown(ids), nil
+func (w *world) Messages(_ context.Context, _ social.Identity, _ string, ids []string) (all []*social.ChannelMessage, err error) {
+	for _, id := range ids {
+		all = append(all, &social.ChannelMessage{ID: id})
+	}
+	return all, nil
+}
+
+// dataOf returns the JSON of an event's data, and of a post only its id.
+func dataOf(e live.Event) string {
+	if p, ok := e.Data.(*social.Post); ok {
+		return `{"id":"` + p.ID + `"}`
+	}
+	b, _ := social.JSON(e.Data)
+	return string(b)
 }
 
 // News reads the change log, which contains all writes.
@@ -201,7 +213,7 @@ func next(t testing.TB, s *live.Stream) []live.Event {
 // tells checks that the next event is for this post.
 func tells(t testing.TB, s *live.Stream, post string) {
 	t.Helper()
-	if events := next(t, s); len(events) != 1 || string(events[0].Data) != `{"id":"`+post+`"}` {
+	if events := next(t, s); len(events) != 1 || dataOf(events[0]) != `{"id":"`+post+`"}` {
 		t.Fatalf("%+v, want post %s", events, post)
 	}
 }
@@ -262,8 +274,8 @@ func TestAGapEndsAtAnItemThatTheViewerMaySee(t *testing.T) {
 			w.hidden[post] = true
 		}
 		gap := next(t, s)[0]
-		if want := `"before":"` + posts[120] + `"`; gap.Kind != live.KindGap || !strings.Contains(string(gap.Data), want) {
-			t.Errorf("%s %s, want %s", gap.Kind, gap.Data, want)
+		if want := `"before":"` + posts[120] + `"`; gap.Kind != live.KindGap || !strings.Contains(dataOf(gap), want) {
+			t.Errorf("%s %s, want %s", gap.Kind, dataOf(gap), want)
 		}
 	})
 }
@@ -281,7 +293,7 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 			t.Helper()
 			for found := false; !found; {
 				for _, e := range next(t, s) {
-					switch string(e.Data) {
+					switch dataOf(e) {
 					case `{"id":"` + post + `"}`:
 						found = true
 					case `{"id":"` + last + `"}`:
@@ -328,7 +340,7 @@ func TestNothingIsMissedWhenReadsOfAListTakeLong(t *testing.T) {
 		for range 2 {
 			for post := <-made; !told[post]; {
 				for _, e := range next(t, s) {
-					told[string(e.Data)] = true
+					told[dataOf(e)] = true
 				}
 			}
 		}
@@ -353,7 +365,7 @@ func TestAStreamOfPublicResumedOnAnotherNodeGivesWhatIsNewAndNothingTwice(t *tes
 		for range 5 {
 			post := w.publish()
 			events := next(t, s)
-			if len(events) != 1 || string(events[0].Data) != `{"id":"`+post+`"}` {
+			if len(events) != 1 || dataOf(events[0]) != `{"id":"`+post+`"}` {
 				t.Fatalf("%+v, want post %s", events, post)
 			}
 			last = events[0].ID

@@ -2,7 +2,6 @@ package live
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -11,10 +10,10 @@ import (
 	"grapevine/store"
 )
 
-// render returns the JSON of entries as the viewer sees them, nil for hidden ones. An
+// render returns the items of entries as the viewer sees them, nil for hidden ones. An
 // entry may arrive here before most owners have what it refers to, so missing items are
 // read again from all of them.
-func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]json.RawMessage, error) {
+func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]any, error) {
 	if len(entries) == 0 {
 		return nil, nil
 	}
@@ -46,15 +45,17 @@ func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]js
 // show returns the items, and the indexes of those that may be missing, or incomplete, only
 // because the owner that was read lacks something. For notifications and messages, that
 // cannot be distinguished from hidden ones.
-func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []json.RawMessage, missing []int, err error) {
+func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []any, missing []int, err error) {
 	var absent []bool
 	switch ch.kind {
 	case KindNotification:
-		items, err = st.s.cfg.Inbox.Notifications(ctx, st.who, ids)
+		items, err = untyped(st.s.cfg.Inbox.Notifications(ctx, st.who, ids))
 	case KindMessage:
-		items, err = st.s.cfg.Inbox.Messages(ctx, st.who, ch.owner, ids)
+		items, err = untyped(st.s.cfg.Inbox.Messages(ctx, st.who, ch.owner, ids))
 	default:
-		items, absent, err = st.s.cfg.Posts.Fresh(ctx, st.who, ids, ch.filter)
+		var posts []*social.Post
+		posts, absent, err = st.s.cfg.Posts.Fresh(ctx, st.who, ids, ch.filter)
+		items, err = untyped(posts, err)
 	}
 	for i, item := range items {
 		if absent == nil && item == nil || absent != nil && absent[i] {
@@ -62,6 +63,17 @@ func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []j
 		}
 	}
 	return items, missing, err
+}
+
+// untyped returns items as the data of events, with nil for a nil pointer.
+func untyped[T any](items []*T, err error) ([]any, error) {
+	all := make([]any, len(items))
+	for i, item := range items {
+		if item != nil {
+			all[i] = item
+		}
+	}
+	return all, err
 }
 
 const (

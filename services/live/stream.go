@@ -3,7 +3,6 @@ package live
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -40,13 +39,14 @@ var (
 )
 
 // Event is one event of a stream. ID, if not empty, is the stream's position after the
-// event: a stream opened with it, on any node, continues from there. Data is JSON: the
-// item, or an object with details.
+// event: a stream opened with it, on any node, continues from there. Data depends on Kind. It is a
+// *social.Post, *social.Notification[*social.Post] or *social.ChannelMessage, which must not be
+// modified, or a social.StreamOpened, StreamGap, PostDeleted or PostCounted.
 type Event struct {
 	ID      string
 	Kind    Kind
 	Channel string
-	Data    json.RawMessage
+	Data    any
 }
 
 // ErrDraining ends the streams of a node that is shutting down.
@@ -211,18 +211,17 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 			return err
 		}
 	}
-	return st.greet()
+	st.greet()
+	return nil
 }
 
 // greet creates the first event.
-func (st *Stream) greet() error {
+func (st *Stream) greet() {
 	names := make([]string, len(st.channels))
 	for i, c := range st.channels {
 		names[i] = c.name
 	}
-	data, err := json.Marshal(social.StreamOpened{Channels: names})
-	st.pending = []Event{{ID: st.cursor(), Kind: KindOpen, Data: data}}
-	return err
+	st.pending = []Event{{ID: st.cursor(), Kind: KindOpen, Data: social.StreamOpened{Channels: names}}}
 }
 
 // resumePublic adds the posts made since the stream's position to the tail of public.
@@ -344,11 +343,11 @@ func (st *Stream) putOff(ctx context.Context, t *tail, err error) error {
 }
 
 // events returns the events for the visible items of entries.
-func (st *Stream) events(ch channel, at int, entries []entry, items []json.RawMessage, gap bool) []Event {
+func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap bool) []Event {
 	var events []Event
 	first, now := "", st.s.cfg.Now()
 	for i, item := range items {
-		if ch.kind == KindNotification && st.isRepeated(item) {
+		if n, ok := item.(*social.Notification[*social.Post]); ok && st.isRepeated(n) {
 			continue
 		}
 		if id := entries[i].ID; item != nil {
@@ -376,9 +375,6 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []json.RawMe
 // gapEvent says that items were left out before the one with the id first, which may be
 // empty.
 func gapEvent(ch channel, first string) Event {
-	data, err := json.Marshal(social.StreamGap{Before: first, Detail: "items were left out; the pages of the list have them"})
-	if err != nil {
-		panic(err) // a struct of strings
-	}
+	data := social.StreamGap{Before: first, Detail: "items were left out; the pages of the list have them"}
 	return Event{Kind: KindGap, Channel: ch.name, Data: data}
 }

@@ -2,7 +2,6 @@ package notify
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -51,15 +50,15 @@ func (s *Service) History(ctx context.Context, viewer social.Identity, channel s
 	}.Page(ctx, cut)
 }
 
-// Messages returns messages of a channel as the JSON of social.ChannelMessage, in the
-// order of ids, with nil for one that is gone or hidden from the viewer.
-func (s *Service) Messages(ctx context.Context, viewer social.Identity, channel string, ids []string) ([]json.RawMessage, error) {
+// Messages returns messages of a channel in the order
+// of ids, with nil for one that is gone or hidden from the viewer.
+func (s *Service) Messages(ctx context.Context, viewer social.Identity, channel string, ids []string) ([]*social.ChannelMessage, error) {
 	if err := loggedIn(viewer, "read channels"); err != nil {
 		return nil, err
 	}
 	channel, err := s.entered(ctx, viewer, channel)
 	if social.KindOf(err) == social.NotFound {
-		return make([]json.RawMessage, len(ids)), nil
+		return make([]*social.ChannelMessage, len(ids)), nil
 	}
 	if err != nil {
 		return nil, err
@@ -76,7 +75,7 @@ func (s *Service) Messages(ctx context.Context, viewer social.Identity, channel 
 	if err != nil {
 		return nil, err
 	}
-	return encodeEach(ids, found, func(m social.ChannelMessage) string { return m.ID })
+	return inOrder(ids, found, func(m social.ChannelMessage) string { return m.ID }), nil
 }
 
 // messages returns the messages with these ids as the viewer sees them, with a zero

@@ -11,7 +11,6 @@ package notify
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
@@ -21,10 +20,10 @@ import (
 
 // Posts renders posts.
 type Posts interface {
-	// Encoded returns posts as JSON in the order of ids, with nil for one that does not
+	// Views returns posts in the order of ids, with nil for one that does not
 	// exist or that the viewer may not see.
-	Encoded(ctx context.Context, viewer social.Identity, ids []string) ([]json.RawMessage, error)
-	// Seen reports for each id whether Encoded would return the post.
+	Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
+	// Seen reports for each id whether Views would return the post.
 	Seen(ctx context.Context, viewer social.Identity, ids []string) ([]bool, error)
 	// Withheld returns the accounts that moderators keep from the viewer.
 	Withheld(ctx context.Context, viewer social.Identity, accounts []string) (map[string]bool, error)

@@ -1,7 +1,6 @@
 package notify_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,14 +91,14 @@ func (h *house) post(who social.Identity, text string, v social.Visibility) stri
 	return p.ID
 }
 
-func (h *house) page(grouped bool, cut social.Cut) social.NotificationPage[json.RawMessage] {
+func (h *house) page(grouped bool, cut social.Cut) social.NotificationPage[*social.Post] {
 	h.t.Helper()
 	p, err := h.List(h.t.Context(), h.ada, grouped, cut)
 	h.must(err)
 	return p
 }
 
-func idsOf(p social.NotificationPage[json.RawMessage]) []string {
+func idsOf(p social.NotificationPage[*social.Post]) []string {
 	ids := []string{}
 	for _, n := range p.Items {
 		ids = append(ids, n.ID)
@@ -178,7 +177,7 @@ func TestWhatIsGoneOrNotToBeSeenIsNotTold(t *testing.T) {
 		raw, err := h.Notifications(t.Context(), h.ada, []string{mentionID, "no id", likeID})
 		h.must(err)
 		if len(raw) != 3 || (raw[0] != nil) != slices.Contains(want, mentionID) || raw[1] != nil || (raw[2] != nil) != slices.Contains(want, likeID) {
-			t.Errorf("%s: by id %s, want %v", what, raw, want)
+			t.Errorf("%s: by id %v, want %v", what, raw, want)
 		}
 	}
 	want("a post for followers, and no follower", likeID)
@@ -314,9 +313,7 @@ func TestAChannelShowsWhatIsNewAndNotHidden(t *testing.T) {
 			got = append(got, m.Message)
 		}
 		for i := range raw {
-			var m social.ChannelMessage
-			if raw[len(raw)-1-i] != nil {
-				h.must(json.Unmarshal(raw[len(raw)-1-i], &m))
+			if m := raw[len(raw)-1-i]; m != nil {
 				each = append(each, m.Message)
 			}
 		}

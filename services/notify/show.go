@@ -2,7 +2,6 @@ package notify
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"grapevine/services/platform/schema"
@@ -11,12 +10,12 @@ import (
 )
 
 // shown is a notification as it is served. The ID is empty if nothing of it is visible.
-type shown = social.Notification[json.RawMessage]
+type shown = social.Notification[*social.Post]
 
 // List returns a page of who's notifications, newest first. If grouped, likes or reposts
 // of one post, and follows on one day, become one item each, with the id of the newest.
-func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[json.RawMessage], error) {
-	none := social.NotificationPage[json.RawMessage]{}
+func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error) {
+	none := social.NotificationPage[*social.Post]{}
 	if err := loggedIn(who, "see what you are told"); err != nil {
 		return none, err
 	}
@@ -41,12 +40,12 @@ func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, c
 		return none, err
 	}
 	unread, err := s.unread(ctx, who, all)
-	return social.NotificationPage[json.RawMessage]{Page: page, Unread: unread}, err
+	return social.NotificationPage[*social.Post]{Page: page, Unread: unread}, err
 }
 
-// Notifications returns notifications of who as the JSON of social.Notification,
-// ungrouped, in the order of ids, with nil for one that is gone or hidden.
-func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []string) ([]json.RawMessage, error) {
+// Notifications returns notifications of who, ungrouped,
+// in the order of ids, with nil for one that is gone or hidden.
+func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []string) ([]*social.Notification[*social.Post], error) {
 	if err := loggedIn(who, "see what you are told"); err != nil {
 		return nil, err
 	}
@@ -65,13 +64,13 @@ func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []
 	if err != nil {
 		return nil, err
 	}
-	return encodeEach(ids, found, func(n shown) string { return n.ID })
+	return inOrder(ids, found, func(n shown) string { return n.ID }), nil
 }
 
-// Public returns notifications of a user as the JSON of social.Notification, in the order
+// Public returns notifications of a user in the order
 // of ids, with nil for one that is gone or tells of what a visitor may not see. Whom the
 // user mutes or blocks, and what the user has read, makes no difference.
-func (s *Service) Public(ctx context.Context, user string, ids []string) ([]json.RawMessage, error) {
+func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*social.Notification[*social.Post], error) {
 	all, err := s.entries(ctx, user, ids, schema.ReadMark{})
 	if err != nil {
 		return nil, err
@@ -94,7 +93,7 @@ func (s *Service) Public(ctx context.Context, user string, ids []string) ([]json
 	if err != nil {
 		return nil, err
 	}
-	return encodeEach(ids, found, func(n shown) string { return n.ID })
+	return inOrder(ids, found, func(n shown) string { return n.ID }), nil
 }
 
 // entries returns those of a user's notifications that exist.
@@ -121,25 +120,19 @@ func (s *Service) entries(ctx context.Context, user string, ids []string, mark s
 	return all, nil
 }
 
-// encodeEach returns the JSON of the items found, in the order of ids, and nil for
-// missing ones.
-func encodeEach[T any](ids []string, found []T, id func(T) string) ([]json.RawMessage, error) {
-	encoded := map[string]json.RawMessage{}
-	for _, one := range found {
-		if id(one) == "" {
-			continue
+// inOrder returns the items found in the order of ids, with nil for missing ones.
+func inOrder[T any](ids []string, found []T, id func(T) string) []*T {
+	byID := make(map[string]*T, len(found))
+	for i, one := range found {
+		if id(one) != "" {
+			byID[id(one)] = &found[i]
 		}
-		b, err := social.JSON(one)
-		if err != nil {
-			return nil, fmt.Errorf("encode %s: %w", id(one), err)
-		}
-		encoded[id(one)] = b
 	}
-	all := make([]json.RawMessage, len(ids))
+	all := make([]*T, len(ids))
 	for i, id := range ids {
-		all[i] = encoded[id]
+		all[i] = byID[id]
 	}
-	return all, nil
+	return all
 }
 
 // show returns the items as they are served, in the same order. An item has no ID if its
@@ -151,7 +144,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, all items) ([]s
 			ids = append(ids, id)
 		}
 	}
-	posts, err := s.posts.Encoded(ctx, who, ids)
+	posts, err := s.posts.Views(ctx, who, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +154,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, all items) ([]s
 	}
 	found := make([]shown, len(all))
 	for i, it := range all {
-		var post json.RawMessage
+		var post *social.Post
 		if it.post() != "" {
 			if post, posts = posts[0], posts[1:]; post == nil {
 				continue
@@ -190,7 +183,7 @@ func (s *Service) actors(ctx context.Context, all items) (map[string]social.User
 }
 
 // shown returns the item as it is served, without an ID if none of its actors is known.
-func (it item) shown(users map[string]social.User, post json.RawMessage) shown {
+func (it item) shown(users map[string]social.User, post *social.Post) shown {
 	n := shown{
 		ID: it.id(), Kind: it.entries[0].told.Kind, GroupKey: it.key, Count: len(it.entries),
 		Post: post, CreatedAt: social.TimeOf(it.id()), Read: true,

@@ -107,7 +107,7 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 }
 
 // hideUnsearchable clears the posts of accounts that do not want to be found.
-func (s *Service) hideUnsearchable(ctx context.Context, seen []sight) error {
+func (s *Service) hideUnsearchable(ctx context.Context, seen []resolved) error {
 	var authors []string
 	var places []int
 	for i, v := range seen {
@@ -118,7 +118,7 @@ func (s *Service) hideUnsearchable(ctx context.Context, seen []sight) error {
 	all, err := s.accounts(ctx, authors...)
 	for i, a := range all {
 		if a.unsearchable {
-			seen[places[i]] = sight{}
+			seen[places[i]] = resolved{}
 		}
 	}
 	return err

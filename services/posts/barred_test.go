@@ -2,7 +2,6 @@ package posts_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"testing"
 	"time"
@@ -146,7 +145,7 @@ func TestWhileBlocksCannotBeReadAReaderSeesWhatEverybodyDoes(t *testing.T) {
 		t.Errorf("bob sees %s, want the public post and his own", got)
 	}
 	r.err = errors.New("broken")
-	if _, err := s.Encoded(t.Context(), f.bob, ids); !errors.Is(err, r.err) {
+	if _, err := s.Views(t.Context(), f.bob, ids); !errors.Is(err, r.err) {
 		t.Errorf("%v", err)
 	}
 }
@@ -178,13 +177,12 @@ func TestCountsAreTheSameForAllAndListsOfWhoLikesLeaveOutTheBlocked(t *testing.T
 		f.put(t, schema.Like(p.ID, who.User))
 	}
 	r.blocked[[2]string{f.bob.User, f.eve.User}] = true
-	raw, err := s.EncodedOne(t.Context(), f.bob, p.ID)
+	seen, err := s.View(t.Context(), f.bob, p.ID)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var seen social.Post
-	if err := json.Unmarshal(raw, &seen); err != nil || seen.Counts.Likes != 2 {
-		t.Errorf("%s, %v: want 2 likes, as everybody sees", raw, err)
+	if seen.Counts.Likes != 2 {
+		t.Errorf("%+v: want 2 likes, as everybody sees", seen.Counts)
 	}
 	page, err := s.Likes(t.Context(), f.bob, p.ID, social.Cut{})
 	if err != nil || len(page.Items) != 1 || page.Items[0].ID != f.bob.User {

@@ -65,7 +65,7 @@ func (s *Service) unblocked(viewer social.Identity) func(ctx context.Context, id
 }
 
 // hideMuted clears posts, and reposts of posts, by users or with words that the viewer mutes.
-func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []sight) error {
+func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 		}
 		p := &v.subject().post
 		if muted[v.post.Author] || muted[p.Author] || self.muted.Len() > 0 && p.Author != viewer.User && self.muted.In(p.Texts()...) {
-			seen[i] = sight{}
+			seen[i] = resolved{}
 		}
 	}
 	return err
@@ -95,7 +95,7 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 // hideStrangers clears posts by users whom the viewer does not follow. There is a home entry
 // for each direct post, so that those of somebody followed later are there, and an entry can
 // outlive the follow if it was written on the other side of a network split.
-func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, seen []sight) error {
+func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
 	}
@@ -109,7 +109,7 @@ func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, see
 	}
 	for i, v := range views {
 		if v != nil && v.post.Author != viewer.User && !follows[v.post.Author] {
-			seen[i] = sight{}
+			seen[i] = resolved{}
 		}
 	}
 	return err

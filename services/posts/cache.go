@@ -1,21 +1,16 @@
 package posts
 
 import (
-	"encoding/json"
-
 	"grapevine/services/platform/cache"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// view is a post, encoded without what depends on the viewer or changes with other rows:
-// counts, marks, its poll, the posts that it answers or quotes and, if it mentions somebody, its entities.
+// view is a post as it is stored, without what depends on the viewer or on other rows.
 type view struct {
-	post     social.Post
-	slot     store.Slot
-	raw      json.RawMessage
-	mentions bool
+	post social.Post
+	slot store.Slot
 }
 
 // Estimates of the bytes of a view besides its texts.
@@ -25,7 +20,11 @@ const (
 )
 
 func weigh(_ string, v *view) uint32 {
-	return uint32(len(v.raw) + len(v.post.Text) + len(v.post.Entities)*entityOverhead + viewOverhead)
+	size := viewOverhead + (len(v.post.Entities)+len(v.post.Media))*entityOverhead
+	for _, t := range v.post.Texts() {
+		size += len(t)
+	}
+	return uint32(size)
 }
 
 // Invalidate is a store.Invalidator: it must be called for every change applied on this

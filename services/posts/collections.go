@@ -2,7 +2,6 @@ package posts
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"grapevine/services/platform/schema"
@@ -25,20 +24,20 @@ func (s *Service) Unbookmark(ctx context.Context, who social.Identity, id string
 }
 
 // Bookmarks lists the posts that who has bookmarked and may still see, newest post first.
-func (s *Service) Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
 	return s.listed(ctx, who, schema.FamilyBookmarked, who.User, social.PostFilter{}, cut)
 }
 
 // Liked lists the posts that who likes and may still see, newest post first.
-func (s *Service) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
 	return s.listed(ctx, who, schema.FamilyLiked, who.User, social.PostFilter{}, cut)
 }
 
 // Pinned lists the posts that the user of a ref has pinned and the viewer may see, newest first.
-func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error) {
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
-		return social.Page[json.RawMessage]{}, err
+		return social.Page[*social.Post]{}, err
 	}
 	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{}, cut)
 }
@@ -78,8 +77,8 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 }
 
 // listed returns a page of the posts that a user's rows of a family name, newest first.
-func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	return schema.Timeline[json.RawMessage]{
+func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	return schema.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))
 			if err != nil {
@@ -87,10 +86,10 @@ func (s *Service) listed(ctx context.Context, viewer social.Identity, family sto
 			}
 			return schema.Others(entries), nil
 		},
-		Load: func(ctx context.Context, ids []string) ([]json.RawMessage, error) {
+		Load: func(ctx context.Context, ids []string) ([]*social.Post, error) {
 			return s.Select(ctx, viewer, ids, f)
 		},
-		Hidden: func(raw json.RawMessage) bool { return raw == nil },
+		Hidden: func(shown *social.Post) bool { return shown == nil },
 		Since:  f.Since, Until: f.Until,
 	}.Page(ctx, cut)
 }

@@ -36,7 +36,7 @@ func (c *counted) shown() *social.PostCounts {
 	if c == nil {
 		return nil
 	}
-	return &c.PostCounts
+	return new(c.PostCounts) // a copy, which does not keep the counts of the whole page in memory
 }
 
 // countedBytes estimates the size of a cache entry.

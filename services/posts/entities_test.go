@@ -1,7 +1,6 @@
 package posts_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,10 +39,10 @@ func leads(p social.Post) string {
 // page returns a post as pages show it.
 func (f fixture) page(t *testing.T, id string) social.Post {
 	t.Helper()
-	raw, err := f.EncodedOne(t.Context(), f.eve, id)
+	raw, err := f.View(t.Context(), f.eve, id)
 	var p social.Post
 	if err == nil {
-		err = json.Unmarshal(raw, &p)
+		p = *raw
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -73,10 +72,9 @@ func TestAMentionLeadsToTheSameAccountAfterARename(t *testing.T) {
 		}
 	}
 	page, err := f.ByAuthor(t.Context(), f.ann, "@robert", social.PostFilter{}, social.Cut{})
-	var repost social.Post
-	if err != nil || len(page.Items) != 1 || json.Unmarshal(page.Items[0], &repost) != nil || repost.Entities != nil ||
-		leads(*repost.Reposted) != leads(f.page(t, p.ID)) {
-		t.Errorf("reposted: %s, %v", page.Items, err)
+	if err != nil || len(page.Items) != 1 || page.Items[0].Entities != nil ||
+		leads(*page.Items[0].Reposted) != leads(f.page(t, p.ID)) {
+		t.Errorf("reposted: %v, %v", page.Items, err)
 	}
 	archive, _, err := f.Archive(t.Context(), f.ann.User, "", 10)
 	if err != nil || len(archive) != 1 || leads(archive[0].Post) != leads(f.page(t, p.ID)) {

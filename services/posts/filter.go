@@ -2,7 +2,6 @@ package posts
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
@@ -36,21 +35,21 @@ func (s *Service) Filter(ctx context.Context, f social.PostFilter) (social.PostF
 	return f, nil
 }
 
-// Select is like Encoded, but omits posts that do not match f, which must come from
+// Select is like Views, but omits posts that do not match f, which must come from
 // Filter. The caller applies f's times, and modifies neither ids nor the result.
-func (s *Service) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
+func (s *Service) Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error) {
 	if f == (social.PostFilter{Followed: true, Unmuted: true}) && !viewer.Anonymous() {
 		return s.home(ctx, viewer, ids, f)
 	}
-	raw, _, err := s.Fresh(ctx, viewer, ids, f)
-	return raw, err
+	shown, _, err := s.Fresh(ctx, viewer, ids, f)
+	return shown, err
 }
 
 // Fresh is Select for posts that were just made. absent marks posts that are omitted, or
 // incomplete, because they, the originals of reposts, or what they answer were not found:
 // the owner that was read may not have received them yet.
-func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (raw []json.RawMessage, absent []bool, err error) {
-	seen, err := s.sights(ctx, viewer, ids)
+func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (shown []*social.Post, absent []bool, err error) {
+	seen, err := s.resolve(ctx, viewer, ids)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -68,16 +67,16 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 	for i, v := range seen {
 		absent[i] = absent[i] || v.absent
 		if v.view != nil && f.Replies != nil && *f.Replies != (v.original == nil && v.parent != nil) {
-			seen[i] = sight{}
+			seen[i] = resolved{}
 		}
 	}
-	raw, err = s.encode(ctx, viewer, seen)
-	return raw, absent, err
+	shown, err = s.complete(ctx, viewer, seen)
+	return shown, absent, err
 }
 
 // sift clears the posts that do not match f, as far as that can be told without their
 // parents.
-func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []sight, f social.PostFilter) error {
+func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []resolved, f social.PostFilter) error {
 	if f.Unmuted {
 		if err := s.hideMuted(ctx, viewer, seen); err != nil {
 			return err
@@ -95,7 +94,7 @@ func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []sight
 	}
 	for i, v := range seen {
 		if v.view != nil && !passes(v, f) {
-			seen[i] = sight{}
+			seen[i] = resolved{}
 		}
 	}
 	return nil
@@ -103,7 +102,7 @@ func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []sight
 
 // passes reports whether a post matches f, as far as that can be told without its parent:
 // whoever may not see the parent sees no reply.
-func passes(v sight, f social.PostFilter) bool {
+func passes(v resolved, f social.PostFilter) bool {
 	switch {
 	case f.Public && (v.post.Visibility != social.Public || v.original != nil),
 		f.Author != "" && v.post.Author != f.Author,
@@ -114,10 +113,10 @@ func passes(v sight, f social.PostFilter) bool {
 	return true
 }
 
-// Seen reports for each id whether Encoded would return the post to the viewer. It costs
-// less than Encoded.
+// Seen reports for each id whether Views would return the post to the viewer. It costs
+// less than Views.
 func (s *Service) Seen(ctx context.Context, viewer social.Identity, ids []string) ([]bool, error) {
-	seen, err := s.sights(ctx, viewer, ids)
+	seen, err := s.resolve(ctx, viewer, ids)
 	if err != nil {
 		return nil, err
 	}

@@ -79,8 +79,8 @@ func (s *Service) marked(ctx context.Context, who social.Identity, id string) (s
 }
 
 // confirmed returns a post as the viewer sees it. Absence is confirmed by a majority.
-func (s *Service) confirmed(ctx context.Context, viewer social.Identity, id string) (sight, error) {
-	return schema.Confirm(ctx, func(ctx context.Context) (sight, error) { return s.sight(ctx, viewer, id) })
+func (s *Service) confirmed(ctx context.Context, viewer social.Identity, id string) (resolved, error) {
+	return schema.Confirm(ctx, func(ctx context.Context) (resolved, error) { return s.resolveOne(ctx, viewer, id) })
 }
 
 // Likes lists the users who like a post that the viewer may see, oldest account first.
@@ -98,7 +98,7 @@ func (s *Service) marksBeside(ctx context.Context, viewer social.Identity, famil
 	if _, err := schema.Verify(cut); err != nil {
 		return social.Page[social.User]{}, err
 	}
-	v, err := s.sight(ctx, viewer, id)
+	v, err := s.resolveOne(ctx, viewer, id)
 	if err != nil {
 		return social.Page[social.User]{}, err
 	}

@@ -2,7 +2,6 @@ package posts_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -27,14 +26,11 @@ func (f fixture) put(t *testing.T, keys ...store.Key) {
 // shown returns a post as a viewer reads it.
 func (f fixture) shown(t *testing.T, viewer social.Identity, id string) social.Post {
 	t.Helper()
-	raw, err := f.EncodedOne(t.Context(), viewer, id)
+	raw, err := f.View(t.Context(), viewer, id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var p social.Post
-	if err := json.Unmarshal(raw, &p); err != nil {
-		t.Fatalf("%v in %s", err, raw)
-	}
+	p := *raw
 	return p
 }
 
@@ -134,7 +130,7 @@ func TestARepostShowsTheOriginalAndGoesWithIt(t *testing.T) {
 	if err := f.Delete(t.Context(), f.ann, p.ID); err != nil {
 		t.Fatal(err)
 	}
-	_, err = f.EncodedOne(t.Context(), f.bob, id)
+	_, err = f.View(t.Context(), f.bob, id)
 	wantKind(t, "a repost without original", err, social.NotFound, "")
 }
 
@@ -345,11 +341,7 @@ func TestAThreadIsShownInPartsThatMakeTheWhole(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, raw := range thread.Descendants {
-				var p social.Post
-				if err := json.Unmarshal(raw, &p); err != nil {
-					t.Fatal(err)
-				}
+			for _, p := range thread.Descendants {
 				got = append(got, p.ID)
 			}
 			if cut.Cursor = thread.Next; thread.Next == "" {

@@ -1,8 +1,8 @@
 package posts
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"sync/atomic"
 
@@ -12,18 +12,23 @@ import (
 )
 
 // page is the posts of their home that a viewer asked for last. Apps ask for the same ones again
-// and again; from the second time on, they are kept encoded.
+// and again; from the second time on, they are kept complete.
 type page struct {
 	ids   []string
-	raw   []json.RawMessage // nil if they are not kept
-	slots []store.Slot      // of all rows on which raw depends
-	made  uint64            // by the clock, before any of them was read
+	shown []*social.Post // nil if they are not kept
+	slots []store.Slot   // of all rows on which shown depends
+	made  uint64         // by the clock, before any of them was read
 }
 
+// idBytes estimates the size of an id in a page.
+const idBytes = 48
+
 func weighPage(_ string, p page) uint32 {
-	size := viewOverhead + moreSize*len(p.ids)
-	for _, raw := range p.raw {
-		size += len(raw)
+	size := viewOverhead + idBytes*len(p.ids)
+	for _, post := range p.shown {
+		for ; post != nil; post = cmp.Or(post.Reposted, post.Quoted) {
+			size += viewOverhead + len(post.Text)
+		}
 	}
 	return uint32(size)
 }
@@ -52,22 +57,22 @@ func (s *Service) holds(ctx context.Context, p page) bool {
 }
 
 // home is Select for a home timeline without further filters.
-func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
+func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error) {
 	drops := s.pages.Drops(viewer.User)
 	last, _ := s.pages.Get(viewer.User)
 	again := slices.Equal(last.ids, ids)
-	if again && last.raw != nil && s.holds(ctx, last) {
-		return last.raw, nil
+	if again && last.shown != nil && s.holds(ctx, last) {
+		return last.shown, nil
 	}
 	p := page{ids: ids, made: s.clock.now.Load(), slots: []store.Slot{schema.User(viewer.User).Slot}}
 	keep := again && s.depend(ctx, &p, ids, referenceDepth)
-	raw, _, err := s.Fresh(ctx, viewer, ids, f)
+	shown, _, err := s.Fresh(ctx, viewer, ids, f)
 	if keep && err == nil && s.holds(ctx, p) {
 		slices.Sort(p.slots)
-		p.raw, p.slots = raw, slices.Compact(p.slots)
+		p.shown, p.slots = shown, slices.Compact(p.slots)
 	}
 	s.pages.Put(viewer.User, p, drops)
-	return raw, err
+	return shown, err
 }
 
 // referenceDepth leads from a repost to its original, and on to what that answers or quotes.

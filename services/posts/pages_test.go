@@ -1,7 +1,6 @@
 package posts_test
 
 import (
-	"encoding/json"
 	"reflect"
 	"testing"
 	"time"
@@ -24,7 +23,7 @@ func TestAPageThatIsAskedForAgainIsKeptUntilAnythingOnItChanges(t *testing.T) {
 	}
 	listed, _ := f.rows.Scan(ctx, schema.Of(schema.FamilyAuthorPost, f.bob.User, "", true, 1))
 	ids := schema.Others(listed)
-	read := func() []json.RawMessage {
+	read := func() []*social.Post {
 		raw, err := f.Select(ctx, f.ann, ids, home)
 		if err != nil {
 			t.Fatal(err)
@@ -52,7 +51,7 @@ func TestAPageThatIsAskedForAgainIsKeptUntilAnythingOnItChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		if want, _, _ := f.Fresh(ctx, f.ann, ids, home); !reflect.DeepEqual(read(), want) || reflect.DeepEqual(before, want) {
-			t.Errorf("after change %d: %s, want %s, was %s", i, read(), want, before)
+			t.Errorf("after change %d: %v, want %v, was %v", i, read(), want, before)
 		}
 	}
 }
@@ -62,12 +61,12 @@ func TestAPageWithAPollIsNotKeptBeyondItsEnd(t *testing.T) {
 	f := newFixture(t)
 	poll := &social.NewPoll{Options: []string{"red", "white"}, EndsAt: time.UnixMilli(f.at.Load()).Add(time.Hour)}
 	ids := []string{f.post(t, f.bob, social.NewPost{Text: "which?", Poll: poll}).ID}
-	var open []json.RawMessage
+	var open []*social.Post
 	for range 3 {
 		open, _ = f.Select(t.Context(), f.ann, ids, home)
 	}
 	f.at.Add(2 * time.Hour.Milliseconds())
 	if ended, err := f.Select(t.Context(), f.ann, ids, home); err != nil || reflect.DeepEqual(open, ended) {
-		t.Errorf("%s, %v", ended, err)
+		t.Errorf("%v, %v", ended, err)
 	}
 }

@@ -81,7 +81,7 @@ type result struct {
 func weighResult(string, result) uint32 { return 2 * countedBytes }
 
 // addPolls sets the polls of posts as they stand for the viewer.
-func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []sight) error {
+func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	var polls []*social.Poll
 	var votes []store.Key
 	for i, v := range seen {

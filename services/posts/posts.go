@@ -1,9 +1,10 @@
 // Package posts creates, changes and serves posts, and decides who may see them.
 //
-// A post lies in its author's slot. Pages refer to posts by id, and Encoded turns the ids
-// into JSON from a cache of encoded posts. The cache is coherent: it holds only posts of
-// partitions that this node owns, and Invalidate drops a post before the write that
-// changed it is acknowledged.
+// A post lies in its author's slot. Pages refer to posts by id, and Views turns the ids into
+// posts as one viewer sees them. These share memory with the caches, so callers must not
+// modify them. Posts of partitions that this node owns are cached until Invalidate drops them,
+// before the write that changed them is acknowledged. Those of other partitions are cached
+// while the node subscribes to their changes.
 package posts
 
 import (
@@ -46,7 +47,7 @@ type Config struct {
 	Current func(ctx context.Context, slot store.Slot) bool
 	// Subscriptions, which may be nil, lets the caches answer for other slots too.
 	Subscriptions store.Subscriptions
-	// CacheBytes bounds the cache of encoded posts. 0 means 32 MiB. The caches of pages, of counts
+	// CacheBytes bounds the cache of posts. 0 means 32 MiB. The caches of pages, of counts
 	// and of viewers' likes and reposts get a quarter of it each, those of accounts and polls an eighth.
 	CacheBytes uint64
 }

@@ -2,7 +2,6 @@ package posts_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -107,13 +106,9 @@ func TestAPostReadsBackAsItWasAnswered(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
-	raw, err := f.EncodedOne(t.Context(), f.eve, want.ID)
-	var decoded social.Post
-	if err != nil || json.Unmarshal(raw, &decoded) != nil || decoded.Counts == nil || *decoded.Viewer != (social.PostViewer{}) {
-		t.Errorf("encoded %s, %v", raw, err)
-	}
-	if decoded.Counts, decoded.Viewer = nil, nil; !reflect.DeepEqual(decoded, want) {
-		t.Errorf("encoded %s, %v", raw, err)
+	want.Counts, want.Viewer = &social.PostCounts{}, &social.PostViewer{}
+	if got, err := f.View(t.Context(), f.eve, want.ID); err != nil || !reflect.DeepEqual(*got, want) {
+		t.Errorf("shown as %+v, %v", got, err)
 	}
 }
 

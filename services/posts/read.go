@@ -2,56 +2,52 @@ package posts
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
 // Get returns a post that the viewer may see.
 func (s *Service) Get(ctx context.Context, viewer social.Identity, id string) (social.Post, error) {
-	v, err := s.sight(ctx, viewer, id)
+	v, err := s.resolveOne(ctx, viewer, id)
 	if err != nil {
 		return social.Post{}, err
 	}
 	return s.single(ctx, viewer, v.post)
 }
 
-// EncodedOne returns a post that the viewer may see as the JSON of social.Post,
-// with counts and the viewer's marks. Absence is confirmed by a majority, since a client
-// may learn of a post before all owners have it.
-func (s *Service) EncodedOne(ctx context.Context, viewer social.Identity, id string) (json.RawMessage, error) {
+// View returns a post as the viewer sees it, with counts and the viewer's marks, or NotFound.
+// Absence is confirmed by a majority, since a client may learn of a post before all owners have it.
+func (s *Service) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	v, err := s.confirmed(ctx, viewer, id)
 	if err != nil {
 		return nil, err
 	}
-	raw, err := s.encoded(ctx, viewer, []sight{v})
+	shown, err := s.show(ctx, viewer, []resolved{v})
 	if err != nil {
 		return nil, err
 	}
-	return raw[0], nil
+	return shown[0], nil
 }
 
-// Encoded returns posts as the JSON of social.Post, with counts and the viewer's marks,
-// in the order of ids. An entry is nil if the post does not exist or the viewer may not
-// see it.
-func (s *Service) Encoded(ctx context.Context, viewer social.Identity, ids []string) ([]json.RawMessage, error) {
-	seen, err := s.sights(ctx, viewer, ids)
+// Views is View for several posts, in the order of ids. An entry is nil if the post does not
+// exist or the viewer may not see it.
+func (s *Service) Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error) {
+	seen, err := s.resolve(ctx, viewer, ids)
 	if err != nil {
 		return nil, err
 	}
-	return s.encoded(ctx, viewer, seen)
+	return s.show(ctx, viewer, seen)
 }
 
-// ByAuthor lists the posts of the user that ref names, newest first, as the JSON of
-// social.Post. It omits posts that the viewer may not see or that do not match f.
-func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	none := social.Page[json.RawMessage]{}
+// ByAuthor lists the posts of the user that ref names, newest first. It omits
+// posts that the viewer may not see or that do not match f.
+func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	none := social.Page[*social.Post]{}
 	f, err := s.Filter(ctx, f)
 	if err != nil {
 		return none, err
@@ -63,17 +59,17 @@ func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref stri
 	return s.listed(ctx, viewer, schema.FamilyAuthorPost, author, f, cut)
 }
 
-// sight returns a post as the viewer sees it, or NotFound.
-func (s *Service) sight(ctx context.Context, viewer social.Identity, id string) (sight, error) {
+// resolveOne returns a post as the viewer sees it, or NotFound.
+func (s *Service) resolveOne(ctx context.Context, viewer social.Identity, id string) (resolved, error) {
 	if _, ok := social.SlotOf(id); !ok {
-		return sight{}, noPost(id)
+		return resolved{}, noPost(id)
 	}
-	seen, err := s.sights(ctx, viewer, []string{id})
+	seen, err := s.resolve(ctx, viewer, []string{id})
 	if err == nil && seen[0].view == nil {
 		err = noPost(id)
 	}
 	if err != nil {
-		return sight{}, err
+		return resolved{}, err
 	}
 	return seen[0], nil
 }
@@ -241,15 +237,5 @@ func newView(id string, slot store.Slot, row crdt.Row) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	shown := p
-	shown.ReplyTo, shown.Quote, shown.Poll = "", "", nil // added as the viewer sees them
-	mentions := slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Mention })
-	if mentions {
-		shown.Entities = nil // added with the names that they have then
-	}
-	raw, err := social.JSON(&shown)
-	if err != nil {
-		return nil, fmt.Errorf("encode post %s: %w", id, err)
-	}
-	return &view{post: p, slot: slot, raw: raw, mentions: mentions}, nil
+	return &view{post: p, slot: slot}, nil
 }

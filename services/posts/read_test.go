@@ -2,7 +2,6 @@ package posts_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,14 +38,14 @@ func TestVisibilityIsEnforcedOnEveryWay(t *testing.T) {
 		"mentioned": {f.eve, []string{direct.ID, public.ID}},
 		"anonymous": {social.Identity{}, []string{public.ID}},
 	} {
-		raw, err := f.Encoded(t.Context(), c.viewer, ids)
+		raw, err := f.Views(t.Context(), c.viewer, ids)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, id := range ids {
 			seen := slices.Contains(c.sees, id)
 			_, getErr := f.Get(t.Context(), c.viewer, id)
-			_, oneErr := f.EncodedOne(t.Context(), c.viewer, id)
+			_, oneErr := f.View(t.Context(), c.viewer, id)
 			if (raw[i] != nil) != seen || (getErr == nil) != seen || (oneErr == nil) != seen {
 				t.Errorf("%s sees post %d: %v, %v, %v, want %v", name, i, raw[i] != nil, getErr, oneErr, seen)
 			}
@@ -84,7 +83,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all := []json.RawMessage{thread.Post}
+		all := []*social.Post{thread.Post}
 		for replies, n := range map[*bool]int{nil: 2, &yes: 1, &no: 1} {
 			if want == "" && replies == &yes {
 				n = 0
@@ -98,14 +97,11 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 			}
 			all = append(all, page.Items...)
 		}
-		for _, raw := range all {
-			var p social.Post
-			if err := json.Unmarshal(raw, &p); err != nil {
-				t.Fatal(err)
-			}
+		for _, p := range all {
 			if p.Reposted != nil {
-				p = *p.Reposted
+				p = p.Reposted
 			}
+			raw, _ := social.JSON(p)
 			if p.ReplyTo != want || p.ReplyToAuthor != author || want == "" && strings.Contains(string(raw), secret.ID) {
 				t.Errorf("shown is %s, want a reply to %q", raw, want)
 			}
@@ -167,11 +163,7 @@ func TestByAuthorGivesEveryPostOnceNewestFirst(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, raw := range page.Items {
-			var p social.Post
-			if err := json.Unmarshal(raw, &p); err != nil {
-				t.Fatal(err)
-			}
+		for _, p := range page.Items {
 			got = append(got, p.ID)
 		}
 		if cut.Cursor = page.Next; page.Next == "" {
@@ -195,7 +187,7 @@ func TestCachedPostsAreNotReadAgainAndOthersInOneRead(t *testing.T) {
 	// The posts, their counts of all kinds, and what bob did, which are three lists.
 	for round, want := range []int{1 + 1 + 3, 0} {
 		before, _ := f.rows.Counts()
-		if _, err := f.Encoded(t.Context(), f.bob, ids); err != nil {
+		if _, err := f.Views(t.Context(), f.bob, ids); err != nil {
 			t.Fatal(err)
 		}
 		if after, _ := f.rows.Counts(); after-before != want {
@@ -270,7 +262,7 @@ func TestAPostOfAPartitionThatIsNotOwnedIsNotCached(t *testing.T) {
 	}
 }
 
-func BenchmarkEncoded40(b *testing.B) {
+func BenchmarkViews40(b *testing.B) {
 	b.ReportAllocs()
 	f := newFixture(b)
 	var ids []string
@@ -278,7 +270,7 @@ func BenchmarkEncoded40(b *testing.B) {
 		ids = append(ids, f.post(b, f.ann, social.NewPost{Text: strings.Repeat("some words ", 15)}).ID)
 	}
 	for b.Loop() {
-		if _, err := f.Encoded(b.Context(), f.bob, ids); err != nil {
+		if _, err := f.Views(b.Context(), f.bob, ids); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -2,19 +2,18 @@ package posts
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
-	"strconv"
 
+	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// sight is a post as one viewer sees it. original is set for a repost. parent is the post
+// resolved is a post as one viewer sees it. original is set for a repost. parent is the post
 // that the subject answers; it stays nil until findParents has confirmed that the viewer
 // may see that post. absent means that the post, its original or its parent was not found.
-type sight struct {
+type resolved struct {
 	*view
 	original *view
 	absent   bool
@@ -25,20 +24,20 @@ type sight struct {
 
 // subject returns the post itself, or the original of a repost. Likes and counts refer to
 // it.
-func (s sight) subject() *view {
+func (s resolved) subject() *view {
 	if s.original != nil {
 		return s.original
 	}
 	return s.view
 }
 
-// sights returns posts as the viewer sees them. A repost is hidden if its original is.
-func (s *Service) sights(ctx context.Context, viewer social.Identity, ids []string) ([]sight, error) {
+// resolve returns posts as the viewer sees them. A repost is hidden if its original is.
+func (s *Service) resolve(ctx context.Context, viewer social.Identity, ids []string) ([]resolved, error) {
 	views, absent, err := s.visible(ctx, viewer, ids)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]sight, len(ids))
+	all := make([]resolved, len(ids))
 	for i, v := range views {
 		all[i].view, all[i].absent = v, absent[i]
 	}
@@ -47,7 +46,7 @@ func (s *Service) sights(ctx context.Context, viewer social.Identity, ids []stri
 
 // addOriginals sets the originals of reposts, and hides the reposts whose original is
 // hidden.
-func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all []sight) error {
+func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all []resolved) error {
 	var originals []string
 	for _, v := range all {
 		if v.view != nil && v.post.RepostOf != "" {
@@ -66,7 +65,7 @@ func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all 
 			continue
 		}
 		if all[i].original = views[0]; views[0] == nil || views[0].post.Visibility != social.Public {
-			all[i] = sight{absent: absent[0]}
+			all[i] = resolved{absent: absent[0]}
 		}
 		views, absent = views[1:], absent[1:]
 	}
@@ -75,8 +74,8 @@ func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all 
 
 // findParents sets the posts that others answer or quote, as far as the viewer may see them. It
 // reads those that are not among seen together.
-func (s *Service) findParents(ctx context.Context, viewer social.Identity, seen []sight) error {
-	if !slices.ContainsFunc(seen, func(v sight) bool {
+func (s *Service) findParents(ctx context.Context, viewer social.Identity, seen []resolved) error {
+	if !slices.ContainsFunc(seen, func(v resolved) bool {
 		return v.view != nil && (v.subject().post.ReplyTo != "" || v.subject().post.Quote != "")
 	}) {
 		return nil
@@ -120,7 +119,7 @@ func (s *Service) findParents(ctx context.Context, viewer social.Identity, seen 
 // single returns a post that the viewer may see, with the present names of those whom it
 // mentions, and without its parent if that is hidden or cannot be read.
 func (s *Service) single(ctx context.Context, viewer social.Identity, p social.Post) (social.Post, error) {
-	seen := []sight{{view: &view{post: p}}}
+	seen := []resolved{{view: &view{post: p}}}
 	err := s.findParents(ctx, viewer, seen)
 	if errors.Is(err, store.ErrUnavailable) {
 		err = nil
@@ -143,23 +142,22 @@ func (s *Service) single(ctx context.Context, viewer social.Identity, p social.P
 	return p, err
 }
 
-// encoded returns the JSON of each visible post, nil for the others. A parent that cannot
+// show completes each visible post, and returns nil for the others. A parent that cannot
 // be read is omitted.
-func (s *Service) encoded(ctx context.Context, viewer social.Identity, seen []sight) ([]json.RawMessage, error) {
+func (s *Service) show(ctx context.Context, viewer social.Identity, seen []resolved) ([]*social.Post, error) {
 	if err := s.findParents(ctx, viewer, seen); err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
-	return s.encode(ctx, viewer, seen)
+	return s.complete(ctx, viewer, seen)
 }
 
-// encode is encoded for posts whose parents were found.
-func (s *Service) encode(ctx context.Context, viewer social.Identity, seen []sight) ([]json.RawMessage, error) {
-	subjects, size := make([]*view, 0, len(seen)), 0
+// complete is show for posts whose parents were found.
+func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []resolved) ([]*social.Post, error) {
+	subjects := make([]*view, 0, len(seen))
 	var called []string
 	for _, v := range seen {
 		if v.view != nil {
 			subjects = append(subjects, v.subject())
-			size += v.size()
 			called = mentioned(called, v.subject().post)
 		}
 		if v.quoted != nil {
@@ -182,18 +180,14 @@ func (s *Service) encode(ctx context.Context, viewer social.Identity, seen []sig
 	if err != nil {
 		return nil, err
 	}
-	raw, b := make([]json.RawMessage, len(seen)), make([]byte, 0, size)
-	next := 0
+	shown, next := make([]*social.Post, len(seen)), 0
 	for i, v := range seen {
-		if v.view == nil {
-			continue
+		if v.view != nil {
+			shown[i] = v.assemble(names, at(counts, next).shown(), at(marks, next))
+			next++
 		}
-		from := len(b)
-		b = v.append(b, names, at(counts, next).shown(), at(marks, next))
-		raw[i] = b[from:len(b):len(b)]
-		next++
 	}
-	return raw, nil
+	return shown, nil
 }
 
 // optional turns ErrUnavailable into an empty result.
@@ -211,61 +205,25 @@ func at[T any](all []T, i int) *T {
 	return nil
 }
 
-// moreSize is room for counts and marks, and as much for each other thing that append adds.
-const moreSize = 100
-
-func (s sight) size() int {
-	n := len(s.raw) + moreSize
-	for _, other := range [...]*view{s.original, s.quoted} {
-		if other != nil {
-			n += len(other.raw) + moreSize
-		}
-	}
-	if s.parent != nil || s.mentions {
-		n += moreSize * (1 + len(s.subject().post.Entities))
-	}
-	return n
-}
-
-// append appends the JSON of the post to b, given the names of those whom it mentions.
-func (s sight) append(b []byte, names map[string]string, counts *social.PostCounts, marks *social.PostViewer) []byte {
-	b = append(b, s.raw[:len(s.raw)-1]...)
+// assemble returns the post as its viewer sees it, given the names of those whom it mentions.
+// It shares slices with the cached post.
+func (s resolved) assemble(names map[string]string, counts *social.PostCounts, marks *social.PostViewer) *social.Post {
+	p := s.post
+	p.ReplyTo, p.ReplyToAuthor, p.Quote, p.Poll = "", "", "", nil
 	if s.original != nil {
-		b = append(b, `,"reposted":`...)
-		b = sight{view: s.original, parent: s.parent, quoted: s.quoted, poll: s.poll}.append(b, names, counts, marks)
-		return append(b, '}')
+		s.view, s.original = s.original, nil
+		p.Reposted = s.assemble(names, counts, marks)
+		return &p
 	}
-	if s.mentions {
-		if found := present(s.post, names); len(found) > 0 {
-			entities, _ := json.Marshal(found) // strings and numbers
-			b = append(append(b, `,"entities":`...), entities...)
-		}
+	if slices.ContainsFunc(p.Entities, func(e text.Entity) bool { return e.Type == text.Mention }) {
+		p.Entities = present(p, names)
 	}
 	if s.parent != nil {
-		b = append(append(b, `,"reply_to":"`...), s.parent.post.ID...)
-		b = append(append(append(b, `","reply_to_author":"`...), s.parent.post.Author...), '"')
-	}
-	if s.poll != nil {
-		poll, _ := social.JSON(s.poll) // it was read from JSON
-		b = append(append(b, `,"poll":`...), poll...)
+		p.ReplyTo, p.ReplyToAuthor = s.parent.post.ID, s.parent.post.Author
 	}
 	if s.quoted != nil {
-		b = append(append(append(b, `,"quote":"`...), s.quoted.post.ID...), `","quoted":`...)
-		b = sight{view: s.quoted}.append(b, names, nil, nil)
+		p.Quote, p.Quoted = s.quoted.post.ID, resolved{view: s.quoted}.assemble(names, nil, nil)
 	}
-	if counts != nil {
-		b = strconv.AppendInt(append(b, `,"counts":{"likes":`...), int64(counts.Likes), 10)
-		b = strconv.AppendInt(append(b, `,"reposts":`...), int64(counts.Reposts), 10)
-		b = strconv.AppendInt(append(b, `,"replies":`...), int64(counts.Replies), 10)
-		b = append(b, '}')
-	}
-	if marks != nil {
-		b = strconv.AppendBool(append(b, `,"viewer":{"liked":`...), marks.Liked)
-		b = strconv.AppendBool(append(b, `,"reposted":`...), marks.Reposted)
-		if marks.Bookmarked {
-			b = append(b, `,"bookmarked":true`...)
-		}
-		b = append(b, '}')
-	}
-	return append(b, '}')
+	p.Poll, p.Counts, p.Viewer = s.poll, counts, marks
+	return &p
 }

@@ -2,7 +2,6 @@ package posts
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,8 +22,8 @@ const (
 // is hidden, and a page of its descendants, depth first with the oldest reply first.
 // Replies by users whom the viewer mutes are omitted, as is everything below a hidden
 // post.
-func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[json.RawMessage], error) {
-	var none social.Thread[json.RawMessage]
+func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[*social.Post], error) {
+	var none social.Thread[*social.Post]
 	from, err := threadCursor(cut.Cursor)
 	if err != nil {
 		return none, err
@@ -32,11 +31,11 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if cut, err = schema.Verify(social.Cut{Limit: cut.Limit}); err != nil {
 		return none, err
 	}
-	root, err := s.sight(ctx, viewer, id)
+	root, err := s.resolveOne(ctx, viewer, id)
 	if err != nil {
 		return none, err
 	}
-	root = sight{view: root.subject()}
+	root = resolved{view: root.subject()}
 	ancestors, err := s.ancestors(ctx, viewer, root.post)
 	if err != nil {
 		return none, err
@@ -46,12 +45,12 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if err != nil {
 		return none, err
 	}
-	raw, err := s.encoded(ctx, viewer, slices.Concat(ancestors, []sight{root}, w.found))
+	shown, err := s.show(ctx, viewer, slices.Concat(ancestors, []resolved{root}, w.found))
 	if err != nil {
 		return none, err
 	}
 	n := len(ancestors)
-	thread := social.Thread[json.RawMessage]{Ancestors: raw[:n], Post: raw[n], Descendants: raw[n+1:]}
+	thread := social.Thread[*social.Post]{Ancestors: shown[:n], Post: shown[n], Descendants: shown[n+1:]}
 	if more {
 		thread.Next = strings.Join(w.last, cursorSeparator)
 	}
@@ -77,10 +76,10 @@ func threadCursor(cursor string) ([]string, error) {
 
 // ancestors returns the posts above p, the root first, up to the first one that the
 // viewer may not see.
-func (s *Service) ancestors(ctx context.Context, viewer social.Identity, p social.Post) ([]sight, error) {
-	var up []sight
+func (s *Service) ancestors(ctx context.Context, viewer social.Identity, p social.Post) ([]resolved, error) {
+	var up []resolved
 	for p.ReplyTo != "" && len(up) < maxAncestors {
-		found, err := s.sights(ctx, viewer, []string{p.ReplyTo})
+		found, err := s.resolve(ctx, viewer, []string{p.ReplyTo})
 		if err != nil {
 			return nil, err
 		}
@@ -99,7 +98,7 @@ type walk struct {
 	*Service
 	viewer  social.Identity
 	limit   int
-	found   []sight
+	found   []resolved
 	visited int
 
 	path     []string // to the current post
@@ -145,8 +144,8 @@ func (w *walk) resume(ctx context.Context, id string, from []string) (stopped bo
 }
 
 // wanted returns replies as the viewer sees them, without those by muted users.
-func (w *walk) wanted(ctx context.Context, ids []string) ([]sight, error) {
-	seen, err := w.sights(ctx, w.viewer, ids)
+func (w *walk) wanted(ctx context.Context, ids []string) ([]resolved, error) {
+	seen, err := w.resolve(ctx, w.viewer, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -203,7 +202,7 @@ func (w *walk) through(ctx context.Context, ids []string) (stopped bool, err err
 }
 
 // leaves returns the ids of posts that are known to have no replies.
-func (w *walk) leaves(ctx context.Context, seen []sight) (map[string]bool, error) {
+func (w *walk) leaves(ctx context.Context, seen []resolved) (map[string]bool, error) {
 	var views []*view
 	for _, v := range seen {
 		if v.view != nil {

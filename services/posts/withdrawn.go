@@ -12,7 +12,7 @@ func (s *Service) Withdrawn(ctx context.Context, viewer social.Identity, gone []
 	if len(gone) == 0 {
 		return nil, nil
 	}
-	views, seen := make([]*view, len(gone)), make([]sight, len(gone))
+	views, seen := make([]*view, len(gone)), make([]resolved, len(gone))
 	for i, p := range gone {
 		views[i] = &view{post: p}
 	}

@@ -5,8 +5,6 @@ package previews
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"io"
 	"time"
 
@@ -27,8 +25,8 @@ const (
 
 // Posts shows posts to those who may see them.
 type Posts interface {
-	// EncodedOne returns the JSON of a social.Post, or NotFound.
-	EncodedOne(ctx context.Context, viewer social.Identity, id string) (json.RawMessage, error)
+	// View returns a post as the viewer sees it, or NotFound.
+	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 }
 
 // Web reads pages of other websites.
@@ -77,16 +75,12 @@ func (c clock) Tick(time.Duration) <-chan time.Time { return nil }
 // Overloaded if too many pages are being read.
 func (s *Service) Of(ctx context.Context, viewer social.Identity, id string) (social.Preview, error) {
 	none := social.Preview{}
-	raw, err := s.posts.EncodedOne(ctx, viewer, id)
+	post, err := s.posts.View(ctx, viewer, id)
 	if err != nil {
 		return none, err
 	}
-	var post social.Post
-	if err := json.Unmarshal(raw, &post); err != nil {
-		return none, fmt.Errorf("decode post %s: %w", id, err)
-	}
 	if post.Reposted != nil {
-		post = *post.Reposted
+		post = post.Reposted
 	}
 	url := firstLink(post.Text)
 	if url == "" {

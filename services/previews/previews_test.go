@@ -2,7 +2,6 @@ package previews_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"strings"
@@ -21,12 +20,12 @@ import (
 // shelf has posts by id. Only ada sees them.
 type shelf map[string]social.Post
 
-func (s shelf) EncodedOne(_ context.Context, viewer social.Identity, id string) (json.RawMessage, error) {
+func (s shelf) View(_ context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	p, ok := s[id]
 	if !ok || viewer.User != "ada" {
 		return nil, social.Errorf(social.NotFound, "there is no post %s", id)
 	}
-	return json.Marshal(p)
+	return &p, nil
 }
 
 // web answers with a page, and counts what it is asked.

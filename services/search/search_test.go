@@ -2,7 +2,6 @@ package search_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -318,10 +317,7 @@ func (w *world) finds(who social.Identity, in social.Search) []string {
 			w.t.Errorf("shards %+v", shards)
 		}
 		for _, f := range page.Items {
-			var p social.Post
-			if err := json.Unmarshal(f.Post, &p); err != nil {
-				w.t.Fatal(err)
-			}
+			p := *f.Post
 			out = append(out, p.Text)
 		}
 		if cut.Cursor = page.Next; page.Next == "" {

@@ -2,9 +2,7 @@ package search
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -20,7 +18,7 @@ import (
 type Posts interface {
 	// Select returns posts as JSON in the order of ids. An entry is nil if the post does
 	// not exist, if the viewer may not see it, or if it does not match f.
-	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error)
+	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
 }
 
 // Users finds accounts.
@@ -72,10 +70,17 @@ func New(cfg ServiceConfig) *Service {
 	return &Service{cfg: cfg, metrics: newQueryMetrics(cfg.Metrics)}
 }
 
+// Finding is a post that was found. Highlight is a part of its text as HTML: matches are in
+// <mark>, and everything else is escaped.
+type Finding struct {
+	Post      *social.Post
+	Highlight string
+}
+
 // Posts finds posts that the viewer may see. Posts of muted authors are omitted, unless in
 // names the author. The index is asked for what the viewer may see only. Since it can be
 // stale, each post is also read and checked as for a timeline.
-func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.Finding], store.Coverage, error) {
+func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[Finding], store.Coverage, error) {
 	in.Type = social.SearchPosts
 	author := in.Author
 	w, err := read(in)
@@ -86,36 +91,31 @@ func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.S
 		w.Author, err = s.author(ctx, author)
 	}
 	if err != nil {
-		return social.Page[social.Finding]{}, store.Coverage{}, err
+		return social.Page[Finding]{}, store.Coverage{}, err
 	}
 	its, err := s.audienceOf(ctx, viewer, w.Author)
 	if err != nil {
-		return social.Page[social.Finding]{}, store.Coverage{}, err
+		return social.Page[Finding]{}, store.Coverage{}, err
 	}
 	var q *text.Query
-	return find(ctx, s, w, its, cut, func(parsed *text.Query) { q = parsed }, func(ctx context.Context, ids []string) ([]*social.Finding, error) {
+	return find(ctx, s, w, its, cut, func(parsed *text.Query) { q = parsed }, func(ctx context.Context, ids []string) ([]*Finding, error) {
 		shown, err := s.cfg.Posts.Select(ctx, viewer, ids, social.PostFilter{Unmuted: author == "", Searchable: true})
 		if err != nil {
 			return nil, err
 		}
-		return findings(q, shown)
+		return findings(q, shown), nil
 	})
 }
 
 // findings adds highlights of the matches to posts.
-func findings(q *text.Query, posts []json.RawMessage) ([]*social.Finding, error) {
-	out := make([]*social.Finding, len(posts))
-	for i, raw := range posts {
-		if raw == nil {
-			continue
+func findings(q *text.Query, posts []*social.Post) []*Finding {
+	out := make([]*Finding, len(posts))
+	for i, p := range posts {
+		if p != nil {
+			out[i] = &Finding{Post: p, Highlight: q.Highlight(p.Text)}
 		}
-		var p social.Post
-		if err := json.Unmarshal(raw, &p); err != nil {
-			return nil, fmt.Errorf("a post to be shown: %w", err)
-		}
-		out[i] = &social.Finding{Post: raw, Highlight: q.Highlight(p.Text)}
 	}
-	return out, nil
+	return out
 }
 
 // author returns the id of the author to search for. If there is no such user, the error

@@ -35,8 +35,6 @@ type Post struct {
 	Sensitive      bool   `json:"sensitive,omitempty" doc:"The author or a moderator wants the post covered until the reader asks for it."`
 	Pinned         bool   `json:"pinned,omitempty" doc:"The author shows it at the top of the profile."`
 
-	// services/posts appends the fields below to the encoded rest, in this order, and
-	// Entities among them if the text mentions somebody.
 	Entities      []text.Entity `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in their order and without overlaps. Places count characters (code points) of the text, not bytes or UTF-16 units. The part of an entity is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
 	ReplyTo       string        `json:"reply_to,omitempty" doc:"The id of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
 	ReplyToAuthor string        `json:"reply_to_author,omitempty" doc:"The user id of the author of that post. Absent if reply_to is."`
@@ -116,8 +114,8 @@ type PostFilter struct {
 	Searchable bool
 }
 
-// Thread is a post with the posts that it answers and those that answer it, as JSON of
-// Post. Ancestors begin with the farthest. Each descendant comes after the post that it
+// Thread is a post with the posts that it answers and those that answer it. T is the type
+// of a post. Ancestors begin with the farthest. Each descendant comes after the post that it
 // answers; the answers to one post are in the order of their creation.
 type Thread[T any] struct {
 	Ancestors   []T    `json:"ancestors"`

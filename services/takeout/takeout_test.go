@@ -98,10 +98,8 @@ func (w *world) shown(viewer, author social.Identity) []social.Post {
 	for cut := (social.Cut{Limit: 100}); ; {
 		page, err := w.posts.ByAuthor(w.t.Context(), viewer, author.User, social.PostFilter{}, cut)
 		w.must(err)
-		for _, raw := range page.Items {
-			var p social.Post
-			w.must(json.Unmarshal(raw, &p))
-			all = append(all, p)
+		for _, p := range page.Items {
+			all = append(all, *p)
 		}
 		if cut.Cursor = page.Next; cut.Cursor == "" {
 			return all

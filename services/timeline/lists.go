@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -13,8 +12,8 @@ import (
 
 // List lists the posts by members of one of who's lists, as far as who may see them.
 // Others get NotFound.
-func (s *Service) List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
-	none := social.Page[json.RawMessage]{}
+func (s *Service) List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+	none := social.Page[*social.Post]{}
 	if who.Anonymous() {
 		return none, social.Errorf(social.Unauthenticated, "log in to see your lists")
 	}

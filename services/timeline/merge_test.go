@@ -2,7 +2,6 @@ package timeline_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -60,7 +59,7 @@ func TestAHomeIsTheUnionOfWhatWasWrittenAndWhatIsMerged(t *testing.T) {
 		}
 		want = newestFirst(want)
 		for _, limit := range []int{7, 40, 100} {
-			home := func(cut social.Cut) (social.Page[json.RawMessage], error) {
+			home := func(cut social.Cut) (social.Page[*social.Post], error) {
 				return f.Home(t.Context(), f.reader, everything, cut)
 			}
 			if got := all(t, home, limit); !slices.Equal(got, want) {
@@ -85,8 +84,8 @@ func upwards(t *testing.T, get page, id string, limit int) (ids []string) {
 			return ids
 		}
 		var more []string
-		for _, raw := range p.Items {
-			more = append(more, string(raw))
+		for _, post := range p.Items {
+			more = append(more, post.ID)
 		}
 		ids, cut.Cursor = append(more, ids...), p.Prev
 	}
@@ -108,7 +107,7 @@ func TestAWarmHomeOfManyMergedAuthorsReadsNothingUntilOneOfThemPosts(t *testing.
 			t.Fatalf("%d posts, %v", len(p.Items), err)
 		}
 		after, _ := f.rows.Counts()
-		return string(p.Items[0]), after - before
+		return p.Items[0].ID, after - before
 	}
 	read()
 	if _, reads := read(); reads != 0 {
@@ -152,7 +151,7 @@ func TestAnAuthorOutOfReachIsLeftOutAndTheRestShown(t *testing.T) {
 		return nil
 	})
 	p, err := f.Home(t.Context(), f.reader, everything, social.Cut{})
-	if err != nil || len(p.Items) != 1 || string(p.Items[0]) != kept {
+	if err != nil || len(p.Items) != 1 || p.Items[0].ID != kept {
 		t.Errorf("%s, %v, want %s", p.Items, err, kept)
 	}
 }
@@ -209,7 +208,7 @@ func TestAListShowsWhatItsMembersPostToItsOwner(t *testing.T) {
 		}
 	}
 	get := func(who social.Identity, id string) page {
-		return func(cut social.Cut) (social.Page[json.RawMessage], error) {
+		return func(cut social.Cut) (social.Page[*social.Post], error) {
 			return f.List(t.Context(), who, id, everything, cut)
 		}
 	}

@@ -1,6 +1,6 @@
 // Package timeline makes the pages of posts by many authors: home timelines, mentions,
 // the posts of a list's members, the posts with a hashtag, and all public posts. Each is
-// a list of references, newest first, which services/posts turns into JSON. Fan-out
+// a list of references, newest first, which services/posts turns into posts. Fan-out
 // writes the entries of home timelines, except for posts by authors with very many
 // followers. Those are merged in from the authors' own lists when a home timeline is
 // read, as are the posts of a list's members.
@@ -8,7 +8,6 @@ package timeline
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"time"
 
@@ -25,9 +24,9 @@ import (
 type Posts interface {
 	// Filter checks a filter and returns it in the form that Select accepts.
 	Filter(ctx context.Context, f social.PostFilter) (social.PostFilter, error)
-	// Select returns posts as JSON, in a slice as long as ids. It returns nil for a post
+	// Select returns posts in a slice as long as ids. It returns nil for a post
 	// that does not exist, that the viewer may not see, or that the filter excludes.
-	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error)
+	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
 }
 
 // Config is what the service needs.
@@ -79,9 +78,9 @@ func New(cfg Config) (*Service, error) {
 }
 
 // Home lists the posts of the accounts that who follows, and who's own.
-func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
-		return social.Page[json.RawMessage]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
+		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
 	}
 	f.Followed = true
 	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
@@ -94,9 +93,9 @@ func (s *Service) scanHome(ctx context.Context, reader, after string, older bool
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.
-func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
-		return social.Page[json.RawMessage]{}, social.Errorf(social.Unauthenticated, "log in to see who mentions you")
+		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see who mentions you")
 	}
 	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 		return s.scan(ctx, schema.Of(schema.FamilyMentioned, who.User, after, older, limit))
@@ -104,10 +103,10 @@ func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.Po
 }
 
 // Tagged lists the public posts that have a hashtag, in any of its spellings.
-func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], error) {
+func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	forms := text.Spellings(tag)
 	if len(forms) == 0 {
-		return social.Page[json.RawMessage]{}, social.InvalidField("tag", "must be letters, digits and _ of any script, not digits alone, at most %d", social.MaxTag)
+		return social.Page[*social.Post]{}, social.InvalidField("tag", "must be letters, digits and _ of any script, not digits alone, at most %d", social.MaxTag)
 	}
 	f.Tag, f.Public = forms[0], true
 	return s.page(ctx, viewer, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
@@ -136,7 +135,7 @@ func (s *Service) scan(ctx context.Context, r store.Range) ([]string, error) {
 
 // Public lists all public posts except reposts, and returns how many partitions answered:
 // posts of the others are missing.
-func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut) (social.Page[json.RawMessage], store.Coverage, error) {
+func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], store.Coverage, error) {
 	var coverage store.Coverage
 	f.Public = true
 	page, err := s.page(ctx, viewer, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
@@ -160,18 +159,18 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 
 type scan = func(ctx context.Context, after string, older bool, limit int) ([]string, error)
 
-func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut, ids scan) (social.Page[json.RawMessage], error) {
+func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut, ids scan) (social.Page[*social.Post], error) {
 	f.Unmuted = true
 	f, err := s.posts.Filter(ctx, f)
 	if err != nil {
-		return social.Page[json.RawMessage]{}, err
+		return social.Page[*social.Post]{}, err
 	}
-	return schema.Timeline[json.RawMessage]{
+	return schema.Timeline[*social.Post]{
 		Scan: ids,
-		Load: func(ctx context.Context, ids []string) ([]json.RawMessage, error) {
+		Load: func(ctx context.Context, ids []string) ([]*social.Post, error) {
 			return s.posts.Select(ctx, viewer, ids, f)
 		},
-		Hidden: func(raw json.RawMessage) bool { return raw == nil },
+		Hidden: func(post *social.Post) bool { return post == nil },
 		Since:  f.Since, Until: f.Until,
 	}.Page(ctx, cut)
 }

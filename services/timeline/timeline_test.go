@@ -2,7 +2,6 @@ package timeline_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"testing"
@@ -22,14 +21,14 @@ func (s shown) Filter(_ context.Context, f social.PostFilter) (social.PostFilter
 	return f, nil
 }
 
-func (s shown) Select(_ context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]json.RawMessage, error) {
-	raw := make([]json.RawMessage, len(ids))
+func (s shown) Select(_ context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error) {
+	post := make([]*social.Post, len(ids))
 	for i, id := range ids {
 		if who, ok := s[id]; ok && (who == "" || who == viewer.User && !f.Public) {
-			raw[i] = json.RawMessage(id)
+			post[i] = &social.Post{ID: id}
 		}
 	}
-	return raw, nil
+	return post, nil
 }
 
 type fixture struct {
@@ -82,7 +81,7 @@ func (f fixture) fill(t *testing.T, n int) (home, public []string) {
 // everything is a filter that excludes nothing.
 var everything social.PostFilter
 
-type page func(social.Cut) (social.Page[json.RawMessage], error)
+type page func(social.Cut) (social.Page[*social.Post], error)
 
 func all(t *testing.T, get page, limit int) []string {
 	t.Helper()
@@ -96,8 +95,8 @@ func all(t *testing.T, get page, limit int) []string {
 		if p.Next != "" && len(p.Items) != limit {
 			t.Errorf("a page of %d before the end, want %d", len(p.Items), limit)
 		}
-		for _, raw := range p.Items {
-			ids = append(ids, string(raw))
+		for _, post := range p.Items {
+			ids = append(ids, post.ID)
 		}
 		if cut.Cursor = p.Next; p.Next == "" {
 			return ids
@@ -110,7 +109,7 @@ func TestHomeGivesEveryVisiblePostOnceNewestFirst(t *testing.T) {
 	f := newFixture(t)
 	want, _ := f.fill(t, 100)
 	for _, limit := range []int{1, 10, 40, 100} {
-		got := all(t, func(cut social.Cut) (social.Page[json.RawMessage], error) {
+		got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
 			return f.Home(t.Context(), f.reader, everything, cut)
 		}, limit)
 		if !slices.Equal(got, want) {
@@ -141,7 +140,7 @@ func TestPublicGivesWhatEverybodySeesWhoeverAsks(t *testing.T) {
 	f := newFixture(t)
 	_, want := f.fill(t, 100)
 	for _, viewer := range []social.Identity{{}, f.reader} {
-		got := all(t, func(cut social.Cut) (social.Page[json.RawMessage], error) {
+		got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
 			p, coverage, err := f.Public(t.Context(), viewer, everything, cut)
 			if coverage.Asked != servicetest.Partitions || coverage.Answered != coverage.Asked {
 				t.Errorf("coverage %+v", coverage)
@@ -188,8 +187,8 @@ func TestTheNewestPageIsServedFromMemoryUntilHomeChanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, raw := range p.Items {
-			got = append(got, string(raw))
+		for _, post := range p.Items {
+			got = append(got, post.ID)
 		}
 		return got
 	}
@@ -215,18 +214,18 @@ func TestPagesGoBothWays(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	want, _ := f.fill(t, 100)
-	home := func(cursor string) (ids []string, p social.Page[json.RawMessage]) {
+	home := func(cursor string) (ids []string, p social.Page[*social.Post]) {
 		p, err := f.Home(t.Context(), f.reader, everything, social.Cut{Cursor: cursor, Limit: 10})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, raw := range p.Items {
-			ids = append(ids, string(raw))
+		for _, post := range p.Items {
+			ids = append(ids, post.ID)
 		}
 		return ids, p
 	}
 	var down [][]string
-	var last social.Page[json.RawMessage]
+	var last social.Page[*social.Post]
 	for cursor, more := "", true; more; cursor, more = last.Next, last.Next != "" {
 		var ids []string
 		ids, last = home(cursor)
@@ -272,7 +271,7 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 		}
 	}
 	span := social.PostFilter{Since: time.UnixMilli(1020), Until: time.UnixMilli(1040)}
-	get := func(cut social.Cut) (social.Page[json.RawMessage], error) {
+	get := func(cut social.Cut) (social.Page[*social.Post], error) {
 		return f.Home(t.Context(), f.reader, span, cut)
 	}
 	for _, limit := range []int{1, 7, 40} {
@@ -281,11 +280,11 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 		}
 	}
 	newer, err := get(social.Cut{Cursor: "~" + social.NewID(0, time.UnixMilli(1000)), Limit: 5})
-	if err != nil || len(newer.Items) != 5 || string(newer.Items[4]) != want[19] {
+	if err != nil || len(newer.Items) != 5 || newer.Items[4].ID != want[19] {
 		t.Errorf("the first of the span: %s, %v", newer.Items, err)
 	}
 	newer, err = get(social.Cut{Cursor: "~" + want[2], Limit: 5})
-	if err != nil || len(newer.Items) != 2 || string(newer.Items[0]) != want[0] {
+	if err != nil || len(newer.Items) != 2 || newer.Items[0].ID != want[0] {
 		t.Errorf("the last of the span: %s, %v", newer.Items, err)
 	}
 }
@@ -313,14 +312,14 @@ func TestATagOrMentionsTimelineShowsWhatTheReaderMaySee(t *testing.T) {
 	tagged = append([]string{newer}, tagged...)
 	for _, spelling := range []string{"#GRÖSSE", "#GRÖßE", "größe"} {
 		for _, limit := range []int{1, 10} {
-			if got := all(t, func(cut social.Cut) (social.Page[json.RawMessage], error) {
+			if got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
 				return f.Tagged(t.Context(), f.reader, spelling, everything, cut)
 			}, limit); !slices.Equal(got, tagged) {
 				t.Errorf("%s by %d: %v, want %v", spelling, limit, got, tagged)
 			}
 		}
 	}
-	if got := all(t, func(cut social.Cut) (social.Page[json.RawMessage], error) {
+	if got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
 		return f.Mentions(t.Context(), f.reader, everything, cut)
 	}, 10); !slices.Equal(got, mentions) {
 		t.Errorf("mentions %v, want %v", got, mentions)
