@@ -22,7 +22,7 @@ var layers = [][]string{
 	3: {"store/replica", "store/depot", "store/blocks", "services/platform/schema", "services/platform/cache", "services/platform/scatter", "services/platform/logtail"},
 	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/platform/files", "services/search/text", "services/platform/servicetest"},
 	5: {"services/fanout", "services/media", "services/live", "services/changes", "services/bulk", "services/insights", "services/search", "services/search/segments", "services/webhooks", "services/jobs", "services/jobs/builtin", "services/moderation", "node/outbound/mail", "services/previews", "services/objects", "node/config", "node/ops/backups", "node/front/dns", "node/front/gateway", "node/routing", "node/front/console", "node/ops/history", "node/ops/loadgen", "node/ops/health", "node/export/sqlreplica", "node/export/dump"},
-	6: {"node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3"},
+	6: {"services/publishing", "node/outbound", "node/httpapi", "node/ops/operator", "node/front/s3"},
 	7: {"node"},
 	8: {"testnet/..."},
 	9: {"cmd/grapevine"},

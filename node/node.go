@@ -40,6 +40,7 @@ import (
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/posts"
+	"grapevine/services/publishing"
 	"grapevine/services/social"
 	"grapevine/services/takeout"
 	"grapevine/services/timeline"
@@ -134,7 +135,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Mixed: mixed, Ended: n.logInEnded,
-		HashCost: n.deps.HashCost, Policy: rules, Mail: n.mail,
+		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail,
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
@@ -195,6 +196,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: texts, Timelines: timelines, Previews: pages,
+		Publishing: &publishing.Service{
+			Posts: texts, Scheduler: later, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
+		},
 		Moderation: moderators, Security: accounts, Channels: inbox,
 		Media:         uploads,
 		Notifications: inbox,
@@ -215,7 +219,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
 		Log: n.log, Metrics: metrics, Process: n.deps.Process,
-		Gateway: gw, Encoder: encoder, SignUpsPerMinute: n.cfg.SignUpsPerMinute, PostsPerMinute: n.cfg.PostsPerMinute,
+		Gateway: gw, Encoder: encoder,
 	}
 	if err := n.followLogIns(); err != nil {
 		return err

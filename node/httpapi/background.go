@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -15,7 +14,6 @@ import (
 
 // Background takes on what the cluster does later, as jobs of the account.
 type Background interface {
-	Schedule(ctx context.Context, who social.Identity, in social.NewPost, at time.Time) (social.Job, error)
 	StartExport(ctx context.Context, who social.Identity, ref, once string) (social.Job, error)
 	OpenExport(ctx context.Context, who social.Identity, ref, job string) (content io.ReadSeekCloser, file string, err error)
 	StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error)

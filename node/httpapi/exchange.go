@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 	"mime"
 	"net/http"
 
@@ -9,6 +10,7 @@ import (
 
 	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -37,7 +39,8 @@ func viewer(ctx context.Context) social.Identity { return exchangeOf(ctx).who }
 // Serve implements gateway.Front.
 func (a *api) Serve(g *gateway.Exchange) {
 	x := &exchange{Exchange: g, api: a}
-	x.r = g.Request.WithContext(context.WithValue(g.Request.Context(), exchangeKey{}, x))
+	ctx := ratelimit.WithReport(g.Request.Context(), x.reportQuota)
+	x.r = g.Request.WithContext(context.WithValue(ctx, exchangeKey{}, x))
 	g.Request = x.r
 	if err := x.check(); err != nil {
 		x.Fail(err)
@@ -47,6 +50,15 @@ func (a *api) Serve(g *gateway.Exchange) {
 	if x.awaitsETag && x.Status() == 0 {
 		_, _ = x.Write(nil) // the body is empty
 	}
+}
+
+// reportQuota says in the reply what is left of a rate limit, in the form of
+// draft-ietf-httpapi-ratelimit-headers-12: no more than a tokens can be used in the next w
+// seconds. Earlier drafts call these r and t.
+func (x *exchange) reportQuota(name string, q ratelimit.Quota) {
+	next := ratelimit.Seconds(q.Next)
+	x.Header().Set("RateLimit-Policy", fmt.Sprintf("%q;q=%d;w=%d", name, q.Limit, ratelimit.Seconds(q.Window)))
+	x.Header().Set("RateLimit", fmt.Sprintf("%q;a=%d;w=%d;r=%d;t=%d", name, q.Remaining, next, q.Remaining, next))
 }
 
 // check validates what all operations have in common.

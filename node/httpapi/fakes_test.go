@@ -17,6 +17,8 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/publishing"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -84,6 +86,7 @@ func (w *world) filtered(only social.PostFilter) *world {
 type fakeUsers struct{ *world }
 
 func (f fakeUsers) Create(ctx context.Context, in social.NewUser) (social.Session, error) {
+	_ = ratelimit.PerMinute(100, "").Spend(ctx, "sign-ups", madeAt, "") // for the headers
 	return login, f.write(ctx, social.Identity{})
 }
 func (f fakeUsers) LogIn(ctx context.Context, _, _, _, device string) (social.Session, error) {
@@ -349,6 +352,11 @@ func (f fakeCluster) Repair(ctx context.Context) error {
 }
 func (f fakeCluster) Block(ids []string) { f.blocked = ids }
 
+// limitPosts sets the limit on posting.
+func limitPosts(perMinute int) func(*Config) {
+	return func(c *Config) { c.Publishing.(*publishing.Service).Limit = publishing.NewLimit(perMinute) }
+}
+
 // unsealed lets most tests see cursors and event ids as the fakes make them.
 func unsealed() bool { return true }
 
@@ -360,6 +368,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 		Conversations: fakeConversations{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
 		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Mixed: unsealed, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
+	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {
 		change(&c)
 	}

@@ -28,6 +28,7 @@ type Config struct {
 	Users         Users
 	Graph         Graph
 	Posts         Posts
+	Publishing    Publishing
 	Previews      Previews
 	Media         Media
 	Timelines     Timelines
@@ -70,10 +71,6 @@ type Config struct {
 	Metrics *prometheus.Registry
 	// Process is served with Metrics. It may be nil.
 	Process prometheus.Gatherers
-	// SignUpsPerMinute bounds the sign-ups from one client address; 0 means no bound.
-	SignUpsPerMinute int
-	// PostsPerMinute bounds the posts, reposts and messages of one account; 0 means no bound.
-	PostsPerMinute int
 }
 
 // MaxBody bounds the bytes of a request body, except for uploads.
@@ -88,14 +85,13 @@ type api struct {
 	huma      huma.API
 	openapi   func() ([]byte, error) // generated on first use
 	profiling sync.Mutex             // held while a profile is recorded
-	limits    *limits
 	seals     seals
 }
 
 // New returns the handler of a node's HTTP API.
 func New(c Config) (http.Handler, error) {
 	c.Log, c.Metrics = cmp.Or(c.Log, slog.Default()), cmp.Or(c.Metrics, prometheus.NewRegistry())
-	a := &api{Config: c, mux: http.NewServeMux(), limits: newLimits(c.SignUpsPerMinute, c.PostsPerMinute)}
+	a := &api{Config: c, mux: http.NewServeMux()}
 	var err error
 	if a.seals, err = newSeals(a.SealKey, a.Mixed); err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)

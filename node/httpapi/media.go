@@ -110,7 +110,7 @@ func isMediaUpload(r *http.Request) bool {
 func (a *api) uploadMedia(x *exchange) error {
 	var m social.Media
 	err := x.upload(x.r.URL.Query().Get("description"), func(ctx context.Context, file io.Reader, description string) (err error) {
-		m, err = a.Media.Upload(ctx, x.who, file, description)
+		m, err = a.Publishing.Upload(ctx, x.who, file, description)
 		return err
 	}, func(ctx context.Context, description string) (err error) {
 		m, err = a.Media.Describe(ctx, x.who, m.ID, description)
@@ -131,7 +131,7 @@ func (a *api) setPicture(x *exchange, place media.Place) error {
 		return err
 	}
 	err = x.upload("", func(ctx context.Context, file io.Reader, _ string) (err error) {
-		u, err = a.Media.SetPicture(ctx, x.who, u, place, file)
+		u, err = a.Publishing.SetPicture(ctx, x.who, u, place, file)
 		return err
 	}, func(context.Context, string) error { return nil })
 	if err != nil {
@@ -145,9 +145,6 @@ func (a *api) setPicture(x *exchange, place media.Place) error {
 // after the file in a form, it is passed to describe.
 func (x *exchange) upload(description string, take func(context.Context, io.Reader, string) error, describe func(context.Context, string) error) error {
 	ctx := context.WithoutCancel(x.r.Context())
-	if err := x.api.admitPost(ctx); err != nil {
-		return err
-	}
 	most := x.api.Media.MaxBytes() + formBytes
 	if x.r.ContentLength > most {
 		return x.TooLarge(x.api.Media.MaxBytes())

@@ -13,9 +13,7 @@ import (
 
 // Moderation takes reports and the acts of moderators. It checks who's role.
 type Moderation interface {
-	Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error)
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
-	Hold(ctx context.Context, who social.Identity, in social.NewPost) (social.Job, error)
 	Reports(ctx context.Context, who social.Identity, state string, cut social.Cut) (social.Page[social.Report], store.Coverage, error)
 	Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error)
 	Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error)
@@ -55,7 +53,7 @@ func (a *api) reportRoutes() {
 		Summary:     "Report a post or an account to the moderators",
 		Description: "The account does not learn who reported it. While your report of the same is open, the reply is that one.",
 	}, func(ctx context.Context, in *struct{ Body social.NewReport }) (*bodyReply[social.Report], error) {
-		return with(a.Moderation.Report(ctx, viewer(ctx), in.Body))
+		return with(a.Publishing.Report(ctx, viewer(ctx), in.Body))
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "appeal", Method: http.MethodPost, Path: "/v1/appeals", Tags: tags, DefaultStatus: http.StatusCreated, Errors: []int{http.StatusNotFound},

@@ -17,7 +17,6 @@ type Notifications interface {
 	Read(ctx context.Context, who social.Identity, upTo string) error
 	Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error)
 	Prefer(ctx context.Context, who social.Identity, change social.NotificationPreferences) (social.NotificationPreferences, error)
-	Publish(ctx context.Context, who social.Identity, in social.NewChannelMessage) (social.ChannelMessage, error)
 	History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error)
 }
 
@@ -115,7 +114,7 @@ func (a *api) publish(ctx context.Context, in *struct {
 	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the message that the first one published. Keys are kept for at least two days."`
 	Body client.NewMessage
 }) (*publishedReply, error) {
-	m, err := a.Notifications.Publish(ctx, viewer(ctx), social.NewChannelMessage{
+	m, err := a.Publishing.Message(ctx, viewer(ctx), social.NewChannelMessage{
 		Channel: in.Body.Channel, Message: in.Body.Message, Key: in.Key,
 	})
 	return &publishedReply{m}, err

@@ -187,7 +187,7 @@ var bodies = map[string]any{
 
 func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 	t.Parallel()
-	a, w := newAPI(t, func(c *Config) { c.SignUpsPerMinute, c.PostsPerMinute = 100, 100 })
+	a, w := newAPI(t, limitPosts(100))
 	operations := operationsOf(a)
 	if len(operations) < 25 {
 		t.Fatalf("only %d operations are documented", len(operations))

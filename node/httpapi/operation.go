@@ -159,21 +159,15 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)
 		next(ctx)
 	})
-	huma.Register(a.huma, op, handling(a, &op, h))
+	huma.Register(a.huma, op, handling(h))
 }
 
-// handling returns a handler that also seals the cursors of lists, counts posts, and converts errors.
-func handling[I, O any](a *api, op *huma.Operation, h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
-	posts := isPosting(op)
+// handling returns a handler that also seals the cursors of lists and converts errors.
+func handling[I, O any](h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
 	return func(ctx context.Context, in *I) (*O, error) {
 		x := exchangeOf(ctx)
 		if in, ok := any(in).(listed); ok {
 			if err := in.openCursor(x); err != nil {
-				return nil, asProblem(x.Exchange, err)
-			}
-		}
-		if posts {
-			if err := a.admitPost(ctx); err != nil {
 				return nil, asProblem(x.Exchange, err)
 			}
 		}

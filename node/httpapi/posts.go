@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"time"
 
@@ -90,16 +89,14 @@ func (in *NewPostInput) Resolve(huma.Context) []error {
 func (a *api) createPost(ctx context.Context, in *NewPostInput) (*createPostReply, error) {
 	n := social.NewPost(in.Body.NewPost)
 	n.Key = in.Key
-	if at := in.Body.PublishAt; at != nil {
-		j, err := a.Background.Schedule(ctx, viewer(ctx), n, *at)
-		return &createPostReply{http.StatusAccepted, jobURL(j), j}, err
+	post, job, err := a.Publishing.Post(ctx, viewer(ctx), n, in.Body.PublishAt)
+	switch {
+	case err != nil:
+		return nil, err
+	case job != nil:
+		return &createPostReply{http.StatusAccepted, jobURL(*job), job}, nil
 	}
-	post, err := a.Posts.Create(ctx, viewer(ctx), n)
-	if errors.Is(err, social.ErrReview) {
-		j, err := a.Moderation.Hold(ctx, viewer(ctx), n)
-		return &createPostReply{http.StatusAccepted, jobURL(j), j}, err
-	}
-	return &createPostReply{http.StatusCreated, "/v1/posts/" + post.ID, &post}, err
+	return &createPostReply{http.StatusCreated, "/v1/posts/" + post.ID, post}, nil
 }
 
 func (a *api) editPost(ctx context.Context, in *struct {
@@ -125,7 +122,7 @@ const onReposts = "For a repost, this applies to the original post."
 func (a *api) markRoutes() {
 	a.mark(http.MethodPut, "like", "Like a post", a.Posts.Like)
 	a.mark(http.MethodDelete, "like", "Remove your like from a post", a.Posts.Unlike)
-	a.mark(http.MethodPut, "repost", "Repost a public post to your followers", a.Posts.Repost)
+	a.mark(http.MethodPut, "repost", "Repost a public post to your followers", a.Publishing.Repost)
 	a.mark(http.MethodDelete, "repost", "Remove your repost of a post", a.Posts.Unrepost)
 	register(a, account, huma.Operation{
 		OperationID: "vote", Method: http.MethodPut, Path: "/v1/posts/{id}/vote", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,

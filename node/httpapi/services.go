@@ -74,16 +74,25 @@ type Graph interface {
 	Mutes(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error)
 }
 
+// Publishing takes what counts against the limit on posting.
+type Publishing interface {
+	// Post returns the post or, if it is scheduled or held, the job that will publish it.
+	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
+	Repost(ctx context.Context, who social.Identity, id string) error
+	Message(ctx context.Context, who social.Identity, in social.NewChannelMessage) (social.ChannelMessage, error)
+	Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error)
+	Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
+	SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
+}
+
 // Posts manages posts, likes and reposts.
 type Posts interface {
-	Create(ctx context.Context, who social.Identity, in social.NewPost) (social.Post, error)
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 	Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	ByAuthor(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
 	Like(ctx context.Context, who social.Identity, id string) error
 	Unlike(ctx context.Context, who social.Identity, id string) error
-	Repost(ctx context.Context, who social.Identity, id string) error
 	Unrepost(ctx context.Context, who social.Identity, id string) error
 	Likes(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error)
 	Reposts(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error)
@@ -101,14 +110,12 @@ type Posts interface {
 
 // Media keeps the pictures, videos and sounds of posts and profiles.
 type Media interface {
-	Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Media, error)
 	Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	// Open opens an original or a preview for anybody.
 	Open(ctx context.Context, id string, preview bool) (media.Content, error)
-	// SetPicture and RemovePicture change the profile of who, given the account as it is now.
-	SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
+	// RemovePicture changes the profile of who, given the account as it is now.
 	RemovePicture(ctx context.Context, who social.Identity, user social.User, place media.Place) error
 	// MaxBytes is the greatest size of an upload.
 	MaxBytes() int64

@@ -117,9 +117,6 @@ func (a *api) signUp(ctx context.Context, in *struct {
 	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any secret string you choose. Repeating a request with the same key, username and password, on any node, logs in to the account that the first one created."`
 	Body client.SignUp
 }) (*signUpReply, error) {
-	if err := a.admitSignUp(ctx); err != nil {
-		return nil, err
-	}
 	s, err := a.Users.Create(ctx, social.NewUser{
 		Username: in.Body.Username, Password: in.Body.Password, Invite: in.Body.Invite, Reason: in.Body.Reason,
 		DisplayName: in.Body.DisplayName, Bio: in.Body.Bio, Device: deviceOf(ctx, in.Body.Device), Key: in.Key,

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -21,6 +22,9 @@ const releaseTimeout = 2 * time.Second
 // Create signs a user up and logs in. If the same sign-up came before with the same Key,
 // it logs in to the account that was made then.
 func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session, error) {
+	if err := s.signUps.Spend(ctx, "sign-ups", s.now(), ratelimit.Client(ctx)); err != nil {
+		return social.Session{}, err
+	}
 	n.Username, _ = cutName(n.Username)
 	n.Bio = text.Lines(n.Bio)
 	if err := validateNew(n); err != nil {

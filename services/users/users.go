@@ -29,6 +29,7 @@ import (
 	"aidanwoods.dev/go-paseto"
 
 	"grapevine/crdt"
+	"grapevine/services/platform/ratelimit"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -75,6 +76,8 @@ type Config struct {
 	HashWaiting int
 	// HashCost is the cost of a new password hash. The zero Cost means DefaultCost.
 	HashCost Cost
+	// SignUpsPerMinute bounds the sign-ups from one client address; 0 means no bound.
+	SignUpsPerMinute int
 }
 
 // Service manages accounts. It is safe for concurrent use.
@@ -92,6 +95,7 @@ type Service struct {
 	key           paseto.V4SymmetricKey
 	tokens        *tokenCache
 	limits        *limits
+	signUps       *ratelimit.Limiter
 }
 
 // New returns the service. It fails only when a bound in cfg is out of range.
@@ -127,6 +131,7 @@ func New(cfg Config) (*Service, error) {
 	return &Service{
 		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, mixed: cfg.Mixed, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
+		signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many accounts are being made from your address"),
 	}, nil
 }
 

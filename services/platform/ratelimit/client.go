@@ -1,6 +1,9 @@
 package ratelimit
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 type clientKey struct{}
 
@@ -14,4 +17,21 @@ func WithClient(ctx context.Context, address string) context.Context {
 func Client(ctx context.Context) string {
 	address, _ := ctx.Value(clientKey{}).(string)
 	return address
+}
+
+type reportKey struct{}
+
+// WithReport returns a context in which Spend reports the name of a limit and what is left of it,
+// so that a front can tell its client.
+func WithReport(ctx context.Context, report func(name string, q Quota)) context.Context {
+	return context.WithValue(ctx, reportKey{}, report)
+}
+
+// Spend is Take for a limit that clients are told about; see WithReport.
+func (l *Limiter) Spend(ctx context.Context, name string, now time.Time, key string) error {
+	err := l.Take(now, key)
+	if report, ok := ctx.Value(reportKey{}).(func(string, Quota)); ok && l != nil {
+		report(name, l.Quota(now, key))
+	}
+	return err
 }

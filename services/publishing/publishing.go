@@ -1,0 +1,107 @@
+// Package publishing is where every API hands in what an account wants others to see. It decides
+// whether a post is published, scheduled or held for a moderator, and applies the limit on posting,
+// which posts, reposts, messages, reports and uploads share. Imports and scheduled jobs call the
+// services behind it directly, and are not limited.
+package publishing
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"grapevine/services/media"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/social"
+)
+
+// Service is safe for concurrent use. All fields but Limit are required.
+type Service struct {
+	Posts interface {
+		Create(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error)
+		Repost(ctx context.Context, who social.Identity, id string) error
+	}
+	Scheduler interface {
+		Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error)
+	}
+	Moderation interface {
+		Hold(ctx context.Context, who social.Identity, n social.NewPost) (social.Job, error)
+		Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error)
+	}
+	Channels interface {
+		Publish(ctx context.Context, who social.Identity, n social.NewChannelMessage) (social.ChannelMessage, error)
+	}
+	Media interface {
+		Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
+		SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
+	}
+	// Limit is made by NewLimit. Beyond it, all methods fail with a *ratelimit.Error.
+	Limit *ratelimit.Limiter
+}
+
+// NewLimit returns the limit on posting, per account and minute; 0 means none.
+func NewLimit(perMinute int) *ratelimit.Limiter {
+	return ratelimit.PerMinute(perMinute, "your account posts too much")
+}
+
+func (s *Service) admit(ctx context.Context, who social.Identity) error {
+	return s.Limit.Spend(ctx, "posts", time.Now(), who.User)
+}
+
+// Post publishes a post and returns it. If at is not nil, or the post needs a moderator's approval,
+// it returns the job that will publish it instead.
+func (s *Service) Post(ctx context.Context, who social.Identity, n social.NewPost, at *time.Time) (*social.Post, *social.Job, error) {
+	if err := s.admit(ctx, who); err != nil {
+		return nil, nil, err
+	}
+	if at != nil {
+		job, err := s.Scheduler.Schedule(ctx, who, n, *at)
+		return nil, &job, err
+	}
+	post, err := s.Posts.Create(ctx, who, n)
+	if errors.Is(err, social.ErrReview) {
+		job, err := s.Moderation.Hold(ctx, who, n)
+		return nil, &job, err
+	}
+	return &post, nil, err
+}
+
+// Repost shares a public post with the account's followers.
+func (s *Service) Repost(ctx context.Context, who social.Identity, id string) error {
+	if err := s.admit(ctx, who); err != nil {
+		return err
+	}
+	return s.Posts.Repost(ctx, who, id)
+}
+
+// Message publishes a message in a channel.
+func (s *Service) Message(ctx context.Context, who social.Identity, n social.NewChannelMessage) (social.ChannelMessage, error) {
+	if err := s.admit(ctx, who); err != nil {
+		return social.ChannelMessage{}, err
+	}
+	return s.Channels.Publish(ctx, who, n)
+}
+
+// Report reports a post or an account to the moderators.
+func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error) {
+	if err := s.admit(ctx, who); err != nil {
+		return social.Report{}, err
+	}
+	return s.Moderation.Report(ctx, who, n)
+}
+
+// Upload stores a picture, video or sound for a post.
+func (s *Service) Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error) {
+	if err := s.admit(ctx, who); err != nil {
+		return social.Media{}, err
+	}
+	return s.Media.Upload(ctx, who, file, description)
+}
+
+// SetPicture changes a picture in the profile of who, given the account as it is now.
+func (s *Service) SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error) {
+	if err := s.admit(ctx, who); err != nil {
+		return user, err
+	}
+	return s.Media.SetPicture(ctx, who, user, place, file)
+}
