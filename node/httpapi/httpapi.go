@@ -201,7 +201,7 @@ func (a *api) consoleRoutes() {
 	}
 	a.mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) {
 		if adminOf(r.Context()) != "" {
-			files[console.Apart].ServeHTTP(w, r)
+			files[console.PublicPage].ServeHTTP(w, r)
 			return
 		}
 		files["/"].ServeHTTP(w, r)

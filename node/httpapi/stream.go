@@ -99,7 +99,7 @@ func (a *api) live(x *exchange) error {
 		x.Header().Set("Content-Type", eventStream)
 		return nil
 	}
-	var out wire = newEventWriter(x)
+	var out eventSink = newEventWriter(x)
 	x.LimitSendBuffer()
 	if wantsUpgrade(x.r) {
 		if out, err = newSocket(x); err != nil {
@@ -122,9 +122,9 @@ func badEvent() error {
 	return gateway.NewError(gateway.BadRequest, client.HeaderLastEventID, "no node gave an event this id; send that of the last event, or none to begin anew")
 }
 
-// wire sends events to a client. A call fails if the client accepts nothing for
+// eventSink sends events to a client. A call fails if the client accepts nothing for
 // gateway.StallTimeout.
-type wire interface {
+type eventSink interface {
 	write(events []client.StreamEvent) error
 	beat() error
 	// done returns a context that ends when the client disconnects.
@@ -134,7 +134,7 @@ type wire interface {
 
 // pass sends the events of a stream until either end closes it. A client that stops
 // reading is not an error of the node.
-func (x *exchange) pass(s Stream, out wire) error {
+func (x *exchange) pass(s Stream, out eventSink) error {
 	// Do not apply the request's session to the stream's reads: whatever wakes the stream
 	// names the writes that they must see.
 	ctx := store.WithRequest(out.done(), nil)
@@ -149,11 +149,11 @@ func (x *exchange) pass(s Stream, out wire) error {
 		case err != nil && !errors.Is(err, context.DeadlineExceeded):
 			return err
 		}
-		doubted := err == nil
+		recheck := err == nil
 		err = nil
 		if len(events) > 0 {
 			err = x.writeEvents(out, events...)
-		} else if doubted || !time.Now().Before(next) {
+		} else if recheck || !time.Now().Before(next) {
 			next = time.Now().Add(heartbeat)
 			if x.loggedOut(ctx) {
 				return x.end(out, "token", "the token is valid no more; log in again")
@@ -169,7 +169,7 @@ func (x *exchange) pass(s Stream, out wire) error {
 }
 
 // writeEvents encodes events and sends them.
-func (x *exchange) writeEvents(out wire, events ...live.Event) (err error) {
+func (x *exchange) writeEvents(out eventSink, events ...live.Event) (err error) {
 	encoded := make([]client.StreamEvent, len(events))
 	for i, e := range events {
 		encoded[i] = client.StreamEvent{ID: x.api.seals.seal(e.ID, eventOf), Event: string(e.Kind), Channel: e.Channel, User: x.who.User}
@@ -195,7 +195,7 @@ func nextBefore(ctx context.Context, s Stream, at time.Time) ([]live.Event, erro
 func (x *exchange) loggedOut(ctx context.Context) bool { return !x.who.Anonymous() && x.Revoked(ctx) }
 
 // end sends the client the reason why its stream ends, and closes it.
-func (x *exchange) end(out wire, reason, detail string) error {
+func (x *exchange) end(out eventSink, reason, detail string) error {
 	if err := x.writeEvents(out, live.Event{Kind: live.KindClosed, Data: social.StreamClosed{Reason: reason, Detail: detail}}); err != nil {
 		x.api.Log.Debug("a stream's client could not be told of its end", "request", x.ID(), "error", err)
 	}

@@ -25,9 +25,9 @@ var embedded embed.FS
 // Prefix begins the paths of the page's assets.
 const Prefix = "/console/"
 
-// Apart is the key of the page to serve at / where operators are not answered: it leaves out
+// PublicPage is the key of the page to serve at / where operators are not answered: it leaves out
 // what is for them.
-const Apart = "apart"
+const PublicPage = "public"
 
 // policy allows the page to run its own modules, to call its own node and to show pictures,
 // and nothing else. With trusted types, browsers refuse to parse strings as markup, so that users'
@@ -43,7 +43,7 @@ type asset struct {
 	packed           func() []byte
 }
 
-// New returns the handlers of / and of the assets under Prefix, by path, and Apart. It fails
+// New returns the handlers of / and of the assets under Prefix, by path, and PublicPage. It fails
 // only if the embedded files cannot be read.
 func New() (map[string]http.Handler, error) {
 	h := map[string]http.Handler{}
@@ -61,7 +61,7 @@ func New() (map[string]http.Handler, error) {
 		url := Prefix + path.Base(name)
 		if path.Base(name) == "index.html" {
 			url = "/"
-			h[Apart] = newAsset(name, bytes.Replace(content, []byte("<html"), []byte("<html data-apart"), 1))
+			h[PublicPage] = newAsset(name, bytes.Replace(content, []byte("<html"), []byte("<html data-apart"), 1))
 		}
 		h[url] = newAsset(name, content)
 		return nil
