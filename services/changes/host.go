@@ -70,7 +70,7 @@ type told struct {
 }
 
 var bounded = func() cbor.DecMode {
-	mode, err := cbor.DecOptions{MaxArrayElements: 131072, MaxNestedLevels: 8}.DecMode()
+	mode, err := cbor.DecOptions{MaxArrayElements: 131072, MaxNestedLevels: 8, UTF8: cbor.UTF8DecodeInvalid}.DecMode()
 	if err != nil {
 		panic(err) // the options are constants
 	}

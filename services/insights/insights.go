@@ -44,7 +44,7 @@ type answer struct {
 
 // bounded decodes messages from other nodes.
 var bounded = func() cbor.DecMode {
-	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 16, MaxMapPairs: 1 << 17, MaxNestedLevels: 6}.DecMode()
+	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 16, MaxMapPairs: 1 << 17, MaxNestedLevels: 6, UTF8: cbor.UTF8DecodeInvalid}.DecMode()
 	if err != nil {
 		panic(fmt.Sprint("insights: ", err)) // the options are constants
 	}

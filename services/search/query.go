@@ -153,7 +153,7 @@ func parsePlace(cursor string, kind social.SearchType, leafs int) (*place, error
 
 // bounded decodes data from clients and other nodes.
 var bounded = func() cbor.DecMode {
-	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 16, MaxMapPairs: 32, MaxNestedLevels: 6}.DecMode()
+	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 16, MaxMapPairs: 32, MaxNestedLevels: 6, UTF8: cbor.UTF8DecodeInvalid}.DecMode()
 	if err != nil {
 		panic(fmt.Sprint("search: ", err)) // the options are constants
 	}

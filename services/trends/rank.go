@@ -54,7 +54,7 @@ func timeOf(id string) time.Time { return social.TimeOf(id) }
 
 // bounded decodes messages from other nodes.
 var bounded = func() cbor.DecMode {
-	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 16, MaxMapPairs: 16, MaxNestedLevels: 6}.DecMode()
+	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 16, MaxMapPairs: 16, MaxNestedLevels: 6, UTF8: cbor.UTF8DecodeInvalid}.DecMode()
 	if err != nil {
 		panic(fmt.Sprint("trends: ", err)) // the options are constants
 	}

@@ -13,11 +13,13 @@ import (
 )
 
 // The messages that are sent rarely are CBOR; rows in them have their own encoding.
-// Decoding is bounded, since messages come from the network.
+// Decoding is bounded, since messages come from the network. Keys and the bounds of
+// scans are strings of any bytes. Builds with wire 3 or less refuse those that are not UTF-8.
 var decoding = must(cbor.DecOptions{
 	MaxArrayElements: 1 << 17,
 	MaxNestedLevels:  8,
 	MaxMapPairs:      1 << 10,
+	UTF8:             cbor.UTF8DecodeInvalid,
 }.DecMode())
 
 func must[T any](v T, err error) T {

@@ -36,6 +36,9 @@ type heldRequest struct {
 	Keys      []heldKey       `cbor:"2,keyasint"`
 }
 
+// anyStrings decodes keys, which need not be UTF-8. Its options are constants, and valid.
+var anyStrings, _ = cbor.DecOptions{UTF8: cbor.UTF8DecodeInvalid}.DecMode()
+
 type heldKey struct {
 	Slot   store.Slot   `cbor:"1,keyasint"`
 	Family store.Family `cbor:"2,keyasint"`
@@ -51,7 +54,7 @@ type heldReply struct {
 // answerHeld is the handler of protoHeld.
 func (s *Service) answerHeld(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 	var in heldRequest
-	if err := cbor.Unmarshal(request, &in); err != nil || len(in.Keys) > maxHeld {
+	if err := anyStrings.Unmarshal(request, &in); err != nil || len(in.Keys) > maxHeld {
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
 	}
 	keys := make([]store.Key, len(in.Keys))

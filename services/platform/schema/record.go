@@ -28,10 +28,11 @@ const (
 	importedVersion   = 1
 )
 
-// encoding and decoding are fixed modes: deterministic output, bounded input.
+// encoding and decoding are fixed modes: deterministic output, bounded input. Any string
+// that can be encoded can be decoded: the headers of an object, for one, need not be UTF-8.
 var (
 	encoding = must(cbor.CoreDetEncOptions().EncMode())
-	decoding = must(cbor.DecOptions{DupMapKey: cbor.DupMapKeyEnforcedAPF, MaxNestedLevels: 4}.DecMode())
+	decoding = must(cbor.DecOptions{DupMapKey: cbor.DupMapKeyEnforcedAPF, MaxNestedLevels: 4, UTF8: cbor.UTF8DecodeInvalid}.DecMode())
 )
 
 func must[T any](v T, err error) T {
