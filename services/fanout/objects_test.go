@@ -84,7 +84,7 @@ func TestTheFilesOfPartsGoWithTheirUpload(t *testing.T) {
 		w.must(err)
 		uploads, err := w.objects().Uploads(t.Context(), b)
 		w.must(err)
-		w.must(w.objects().Abort(t.Context(), b, "c", uploads[0].ID))
+		w.must(w.objects().Abort(t.Context(), b, uploads[0]))
 		if n, parts := w.filesLeft(), w.rows.Keys(schema.FamilyUploadPart); n != 1 || len(parts) > 0 {
 			t.Errorf("%d files and the parts %v are left, want the object's file alone", n, parts)
 		}

@@ -33,7 +33,8 @@ var (
 )
 
 // CreateBucket makes a bucket of owner, or fails with ErrTaken, ErrYours or ErrBuckets.
-func (s *Service) CreateBucket(ctx context.Context, owner, name string, tags map[string]string) error {
+// Fields are those of its row, as for SetBucket.
+func (s *Service) CreateBucket(ctx context.Context, owner, name string, fields []store.FieldValue) error {
 	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyBucket, owner, "", false, social.MaxBuckets))
 	if err != nil {
 		return fmt.Errorf("count buckets: %w", err)
@@ -44,10 +45,7 @@ func (s *Service) CreateBucket(ctx context.Context, owner, name string, tags map
 	if err := s.claim(ctx, owner, name); err != nil {
 		return err
 	}
-	m := store.Mutation{Key: schema.Bucket(owner, name), Op: store.Put, If: store.IfAbsent}
-	if tags != nil {
-		m.Fields = []store.FieldValue{{ID: schema.FieldBucketTags, Value: schema.EncodeTags(tags)}}
-	}
+	m := store.Mutation{Key: schema.Bucket(owner, name), Op: store.Put, If: store.IfAbsent, Fields: fields}
 	_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{m}})
 	if errors.Is(err, store.ErrExists) {
 		return ErrYours

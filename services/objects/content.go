@@ -9,16 +9,26 @@ import (
 	"slices"
 
 	"grapevine/crdt"
-	"grapevine/crdt/causal"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// Condition decides whether an object may be put in place of the present one, which is nil if
+// Condition decides whether an object may be replaced or deleted. The object is nil if
 // there is none. It may be called several times.
 type Condition func(present *social.Object) error
+
+func (may Condition) check(key string, row crdt.Row) error {
+	if may == nil {
+		return nil
+	}
+	present, err := objectOf(key, row)
+	if err != nil {
+		return err
+	}
+	return may(present)
+}
 
 // Put stores what r has under o.Key, in place of what is there. It fills in what follows from
 // the content. Checksum, when not nil, is asked for the checksum once r is at its end. The error
@@ -47,7 +57,8 @@ func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r i
 	return s.place(ctx, b, o, f, may, rest)
 }
 
-// Copy stores the content of another object under o.Key. No content is copied.
+// Copy stores the content of another object under o.Key. No content is copied. The checksum is
+// that of the other, unless o has one. It returns ErrNoObject if the other has been replaced or deleted.
 func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket, o social.Object, may Condition) (social.Object, error) {
 	if err := s.checkKey(o.Key); err != nil {
 		return o, err
@@ -59,7 +70,10 @@ func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket,
 	if err != nil {
 		return o, err
 	}
-	o.ETag, o.Checksum, o.Parts = from.ETag, from.Checksum, from.Parts
+	o.ETag, o.Parts = from.ETag, from.Parts
+	if o.Checksum.Value == "" {
+		o.Checksum, o.PartSums = from.Checksum, from.PartSums
+	}
 	return s.place(ctx, b, o, f, may, rest)
 }
 
@@ -77,71 +91,28 @@ func (s *Service) checkKey(key string) error {
 // changes.
 func (s *Service) place(ctx context.Context, b social.Bucket, o social.Object, f files.File, may Condition, rest []store.Mutation) (social.Object, error) {
 	o.File, o.Size, o.Modified = f.ID, f.Size, s.cfg.Now().UTC()
-	put := store.Mutation{Key: schema.Object(b.Owner, b.Name, o.Key), Op: store.Put, Value: schema.EncodeObject(o)}
-	err := s.replace(ctx, put, f.ID, func(row crdt.Row) error {
-		if may == nil {
-			return nil
-		}
-		present, err := objectOf(o.Key, row)
-		if err != nil {
-			return err
-		}
-		return may(present)
-	}, rest)
-	return o, err
+	put := store.Mutation{Key: schema.Object(b.Owner, b.Name, o.Key), Op: store.Put, Value: schema.EncodeObject(o), Fields: schema.ObjectFields(o)}
+	return o, s.replace(ctx, put, f.ID, func(row crdt.Row) error { return may.check(o.Key, row) }, rest)
 }
 
-// attempts bounds how often replace begins again because others changed the row.
-const attempts = 100
-
 // replace puts a row that refers to a file, of which the rest is still to be written, and removes
-// the files to which the row referred. That
-// fails if one of them is gone: then somebody else has changed the row since it was read. A file
-// that is missing although the row is still the same was lost, and does not matter.
+// the files to which the row referred.
 func (s *Service) replace(ctx context.Context, put store.Mutation, file string, may func(crdt.Row) error, rest []store.Mutation) error {
-	var before []causal.Dot
-	for range attempts {
-		row, err := s.row(ctx, put.Key)
-		if err == nil {
-			err = may(row)
+	var refused error
+	err := s.swap(ctx, []store.Key{put.Key}, func(rows []crdt.Row) ([]store.Mutation, error) {
+		if refused = may(rows[0]); refused != nil {
+			return nil, refused
 		}
-		if err != nil {
-			s.discard(ctx, file)
-			return err
+		put.If = store.Always
+		if !rows[0].Exists() {
+			put.If = store.IfAbsent
 		}
-		missing := store.IfExists
-		if dots := births(row); len(dots) > 0 && slices.Equal(dots, before) {
-			missing = store.Always
-		} else {
-			before = dots
-		}
-		w := store.Write{Serial: true, Mutations: append(slices.Clone(rest), put)}
-		if !row.Exists() {
-			w.Mutations[len(rest)].If = store.IfAbsent
-		}
-		former, err := referred(put.Key.Family, row)
-		if err != nil {
-			return err
-		}
-		if faulty(leaveFormerContent) {
-			former = nil
-		}
-		for _, id := range former {
-			m := files.Remove(id)
-			m.If = missing
-			w.Mutations = append(w.Mutations, m)
-		}
-		_, err = s.cfg.Rows.Write(ctx, w)
-		if errors.Is(err, store.ErrExists) || errors.Is(err, store.ErrNotFound) && missing == store.IfExists {
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("write %s: %w", put.Key, err)
-		}
-		return nil
+		return append(slices.Clone(rest), put), nil
+	})
+	if refused != nil || errors.Is(err, errContended) {
+		s.discard(ctx, file)
 	}
-	s.discard(ctx, file)
-	return fmt.Errorf("%w: %s changes all the time", store.ErrOverloaded, put.Key)
+	return err
 }
 
 // discard removes a file that nothing refers to. If that fails, it goes after a day.
@@ -156,27 +127,6 @@ func (s *Service) row(ctx context.Context, k store.Key) (crdt.Row, error) {
 		return row, fmt.Errorf("read %s: %w", k, err)
 	}
 	return row, nil
-}
-
-func births(row crdt.Row) []causal.Dot {
-	dots := make([]causal.Dot, len(row.Births))
-	for i, b := range row.Births {
-		dots[i] = b.Dot
-	}
-	return dots
-}
-
-// referred returns the files to which the births of a row refer: several if both sides of a
-// network split put it.
-func referred(f store.Family, row crdt.Row) ([]string, error) {
-	ids := make([]string, len(row.Births))
-	for i, b := range row.Births {
-		var err error
-		if ids[i], err = schema.FileIn(f, b); err != nil {
-			return nil, err
-		}
-	}
-	return ids, nil
 }
 
 func objectOf(key string, row crdt.Row) (*social.Object, error) {
@@ -221,17 +171,14 @@ func (s *Service) Open(ctx context.Context, o social.Object) (*files.Reader, err
 	return r, err
 }
 
-// SetTags replaces the tags of an object.
-func (s *Service) SetTags(ctx context.Context, b social.Bucket, key string, tags map[string]string) error {
-	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
-		Key: schema.Object(b.Owner, b.Name, key), Op: store.Update, If: store.IfExists,
-		Fields: []store.FieldValue{{ID: schema.FieldObjectTags, Value: schema.EncodeTags(tags)}},
-	}}})
+// SetObject changes one of the fields of an object's row.
+func (s *Service) SetObject(ctx context.Context, b social.Bucket, key string, field store.FieldValue) error {
+	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{schema.Set(schema.Object(b.Owner, b.Name, key), field)}})
 	if errors.Is(err, store.ErrNotFound) {
 		return ErrNoObject
 	}
 	if err != nil {
-		return fmt.Errorf("tag object %.100q: %w", key, err)
+		return fmt.Errorf("change object %.100q: %w", key, err)
 	}
 	return nil
 }
@@ -239,47 +186,33 @@ func (s *Service) SetTags(ctx context.Context, b social.Bucket, key string, tags
 // deletedAtOnce bounds the objects that one write deletes.
 const deletedAtOnce = 50
 
-// Delete deletes objects. Those that are not there are no error. Of one that is put at the same
-// time, the new content may stay.
-func (s *Service) Delete(ctx context.Context, b social.Bucket, keys ...string) error {
-	slices.Sort(keys)
-	keys = slices.DeleteFunc(slices.Compact(keys), func(k string) bool { return len(k) > social.MaxObjectKey })
-	for some := range slices.Chunk(keys, deletedAtOnce) {
-		if err := s.delete(ctx, b, some); err != nil {
-			return err
-		}
-	}
-	return nil
+// Deletion names an object to delete.
+type Deletion struct {
+	Key string
+	May Condition // nil for none
+	// Refused is set by Delete: the error of May, if the object was left for that reason.
+	Refused error
 }
 
-func (s *Service) delete(ctx context.Context, b social.Bucket, keys []string) error {
-	at := make([]store.Key, len(keys))
-	for i, key := range keys {
-		at[i] = schema.Object(b.Owner, b.Name, key)
-	}
-	rows, err := s.rows.GetMany(ctx, at)
-	if err != nil {
-		return fmt.Errorf("read %d objects: %w", len(at), err)
-	}
-	var w store.Write
-	for i, row := range rows {
-		if !row.Exists() {
-			continue
+// Delete deletes objects. Those that are not there are no error.
+func (s *Service) Delete(ctx context.Context, b social.Bucket, all ...*Deletion) error {
+	all = slices.DeleteFunc(slices.Clone(all), func(d *Deletion) bool { return len(d.Key) > social.MaxObjectKey })
+	for some := range slices.Chunk(all, deletedAtOnce) {
+		keys := make([]store.Key, len(some))
+		for i, d := range some {
+			keys[i] = schema.Object(b.Owner, b.Name, d.Key)
 		}
-		ids, err := referred(schema.FamilyObject, row)
+		err := s.swap(ctx, keys, func(rows []crdt.Row) (removals []store.Mutation, _ error) {
+			for i, d := range some {
+				if d.Refused = d.May.check(d.Key, rows[i]); d.Refused == nil && rows[i].Exists() && !changes(removals, keys[i]) {
+					removals = append(removals, store.Mutation{Key: keys[i], Op: store.Remove, Ends: births(rows[i])})
+				}
+			}
+			return removals, nil
+		})
 		if err != nil {
 			return err
 		}
-		w.Mutations = append(w.Mutations, store.Mutation{Key: at[i], Op: store.Remove, Ends: births(row)})
-		for _, id := range ids {
-			w.Mutations = append(w.Mutations, files.Remove(id))
-		}
-	}
-	if len(w.Mutations) == 0 {
-		return nil
-	}
-	if _, err := s.cfg.Rows.Write(ctx, w); err != nil {
-		return fmt.Errorf("delete %d objects: %w", len(at), err)
 	}
 	return nil
 }

@@ -4,14 +4,15 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-// Query selects a page of a bucket: keys that begin with Prefix, after After, which is a key, a
-// common prefix, or what Listing.Next was. Keys that have the same text up to a Delimiter behind
+// Query selects a page of a bucket: keys that begin with Prefix, after After, which is a key or a
+// common prefix. Keys that have the same text up to a Delimiter behind
 // Prefix are shown as one common prefix.
 type Query struct {
 	Prefix    string
@@ -20,15 +21,19 @@ type Query struct {
 	Limit     int
 }
 
-// Listing is a page of a bucket, in the order of the keys' bytes. Next is empty at the end.
+// Listing is a page of a bucket, in the order of the keys' bytes. Next is its last key or
+// common prefix, and empty on the last page.
 type Listing struct {
 	Objects  []social.Object
 	Prefixes []string
 	Next     string
 }
 
-// behind follows all keys that begin with what is before it: UTF-8 has no such byte.
-const behind = "\xff"
+// behind returns a string that no key under a common prefix sorts after. It is UTF-8, since
+// earlier builds refuse a scan with any other bound.
+func behind(common string) string {
+	return common + strings.Repeat(string(utf8.MaxRune), max(0, social.MaxObjectKey-len(common))/utf8.UTFMax+1)
+}
 
 const (
 	firstRows = 50        // of a scan, before the size of rows is known
@@ -40,7 +45,7 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 	var page Listing
 	after := cut.After
 	if common, ok := cut.Common(after); ok && common == after {
-		after += behind
+		after = behind(common)
 	}
 	if !strings.HasPrefix(after, cut.Prefix) {
 		if after > cut.Prefix {
@@ -68,16 +73,15 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 			}
 			if common, ok := cut.Common(key); ok {
 				page.Prefixes = append(page.Prefixes, common)
-				after = common + behind
+				last, after = common, behind(common)
 			} else {
 				o, err := schema.DecodeObject(key, e.Row)
 				if err != nil {
 					return page, err
 				}
 				page.Objects = append(page.Objects, o)
-				after = key
+				last, after = key, key
 			}
-			last = after
 		}
 		if len(entries) < rows {
 			return page, nil
@@ -113,7 +117,3 @@ func (c Query) Common(key string) (string, bool) {
 	}
 	return key[:len(c.Prefix)+i+len(c.Delimiter)], true
 }
-
-// Marker returns a Listing.Next as text that may stand in XML: the last key of the page, or the
-// last common prefix. Query.After takes it too.
-func Marker(next string) string { return strings.TrimSuffix(next, behind) }

@@ -210,6 +210,7 @@ func TestPagesMakeTheWholeList(t *testing.T) {
 	for i := range 400 {
 		keys = append(keys, strings.Repeat("a/", i%4)+fmt.Sprint(rand.N(30))+strings.Repeat("/", rand.N(3))+fmt.Sprint(i))
 	}
+	keys = append(keys, "a/\U0010FFFF", "a/\U0010FFFF\U0010FFFFz", "a/"+strings.Repeat("\U0010FFFF", 255)+"\u07FF")
 	slices.Sort(keys)
 	for _, key := range keys {
 		at := store.Mutation{Key: schema.Object(b.Owner, b.Name, key), Op: store.Put, Value: schema.EncodeObject(social.Object{})}
@@ -242,9 +243,7 @@ func TestPagesMakeTheWholeList(t *testing.T) {
 				if n := len(page.Objects) + len(page.Prefixes); n > limit || n == 0 && len(want) > 0 {
 					t.Fatalf("a page of %+v has %d items", cut, n)
 				}
-				if cut.After = page.Next; rand.N(2) == 0 {
-					cut.After = objects.Marker(page.Next)
-				}
+				cut.After = page.Next
 			}
 			slices.Sort(got)
 			slices.Sort(want)

@@ -22,6 +22,7 @@ const (
 	MaxParts    = 10_000
 	MinPart     = 5 << 20 // bytes of all parts but the last
 	maxUploads  = 10_000  // of a bucket that are listed
+	maxPartSums = 8 << 10 // bytes of the parts' checksums that an object keeps; lists read them too
 	partsAtOnce = 500     // rows of one scan
 )
 
@@ -41,7 +42,7 @@ func (s *Service) Begin(ctx context.Context, b social.Bucket, o social.Object) (
 	o.Modified = s.cfg.Now()
 	u := social.Upload{ID: social.NewID(slot, o.Modified), Object: o}
 	_, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{
-		{Key: schema.Upload(b.Owner, b.Name, u.ID), Op: store.Put, Value: schema.EncodeUpload(u)},
+		{Key: schema.Upload(b.Owner, b.Name, u.ID), Op: store.Put, Value: schema.EncodeUpload(u), Fields: schema.ObjectFields(o)},
 	}})
 	if err != nil {
 		return "", fmt.Errorf("write upload: %w", err)
@@ -137,8 +138,8 @@ func (s *Service) Parts(ctx context.Context, b social.Bucket, u social.Upload, a
 	return all, nil
 }
 
-// Complete makes an object of the named parts, of which only numbers and ETags are given. The
-// other parts go. Sum returns the checksum of the object, of the
+// Complete makes an object of the named parts, of which only numbers, ETags and perhaps
+// checksums are given. The other parts go. Sum returns the checksum of the object, of the
 // kind that was asked for when the upload began, from those of its parts. Repeating it
 // returns the object, as long as that is there.
 func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string, named []social.Part, sum func(kind string, parts []social.Part) (social.Checksum, error), may Condition) (social.Object, error) {
@@ -168,6 +169,11 @@ func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string,
 	if o.Checksum, err = sum(o.Checksum.Type, parts); err != nil {
 		return o, err
 	}
+	if o.Checksum.Type == "COMPOSITE" && len(parts)*len(parts[0].Checksum.Value) <= maxPartSums {
+		for _, p := range parts {
+			o.PartSums = append(o.PartSums, p.Checksum.Value)
+		}
+	}
 	f, rest, err := s.cfg.Files.Join(ctx, b.Owner, ids)
 	if err != nil {
 		return o, err
@@ -185,6 +191,9 @@ func (s *Service) chosen(ctx context.Context, b social.Bucket, u social.Upload, 
 	for i, n := range named {
 		at, found := slices.BinarySearchFunc(there, n.Number, func(p social.Part, number int) int { return p.Number - number })
 		if !found || there[at].ETag != n.ETag {
+			return nil, ErrPart
+		}
+		if sum := there[at].Checksum; n.Checksum.Value != "" && (n.Checksum.Algorithm != sum.Algorithm || n.Checksum.Value != sum.Value) {
 			return nil, ErrPart
 		}
 		if parts[i] = there[at]; i < len(named)-1 && parts[i].Size < MinPart {
@@ -214,15 +223,12 @@ func joined(named []social.Part) (string, error) {
 }
 
 // Abort ends an upload. Its parts go.
-func (s *Service) Abort(ctx context.Context, b social.Bucket, key, id string) error {
-	if _, err := s.Upload(ctx, b, key, id); err != nil {
-		return err
-	}
+func (s *Service) Abort(ctx context.Context, b social.Bucket, u social.Upload) error {
 	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
-		{Key: schema.Upload(b.Owner, b.Name, id), Op: store.Remove},
+		{Key: schema.Upload(b.Owner, b.Name, u.ID), Op: store.Remove},
 	}})
 	if err != nil {
-		return fmt.Errorf("abort upload %s: %w", id, err)
+		return fmt.Errorf("abort upload %s: %w", u.ID, err)
 	}
 	return nil
 }

@@ -33,6 +33,8 @@ type Bucket struct {
 	Policy    []byte // who else may do what; nil if there is none
 	CORS      []byte
 	Tags      map[string]string
+	Public    bool // anyone may list it: the ACL public-read
+	NoACLs    bool // neither it nor its objects can be given that ACL
 }
 
 // Substitute returns the name by which a bucket is found if both sides of a network split gave
@@ -62,7 +64,9 @@ type Object struct {
 	Metadata map[string]string
 	Tags     map[string]string
 	Checksum Checksum
-	Parts    []int64 // the sizes of the parts in which it was uploaded, if it was
+	Parts    []int64  // the sizes of the parts in which it was uploaded, if it was
+	PartSums []string // their checksums, if the object's is made of them and they are few
+	Public   bool     // anyone may read it: the ACL public-read
 }
 
 // Checksum is what a client computed of content, and this node too.

@@ -74,23 +74,49 @@ func (g *Gateway) ownersMay(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		account, _ := utils.ContextKeyAccount.Get(ctx).(auth.Account)
 		acl, _ := utils.ContextKeyParsedAcl.Get(ctx).(auth.ACL)
-		if account.Access == "" || account.Access != acl.Owner {
-			return nil
-		}
 		if r.copies {
 			if err := g.mayCopy(ctx, account); err != nil {
 				return err
 			}
 		}
-		account.Role = auth.RoleAdmin
-		utils.ContextKeyAccount.Set(ctx, account)
+		if account.Access != "" && account.Access == acl.Owner {
+			account.Role = auth.RoleAdmin
+			utils.ContextKeyAccount.Set(ctx, account)
+		}
 		return nil
 	}
 }
 
+// access describes the caller and the bucket of a request to the library.
+func (g *Gateway) access(ctx fiber.Ctx, level auth.Permission) auth.AccessOptions {
+	account, _ := utils.ContextKeyAccount.Get(ctx).(auth.Account)
+	acl, _ := utils.ContextKeyParsedAcl.Get(ctx).(auth.ACL)
+	return auth.AccessOptions{Acl: acl, AclPermission: level, Acc: account, Bucket: ctx.Params("bucket"), Iam: keys{g}}
+}
+
+// may checks that the caller may do something to what the request is about.
+func (g *Gateway) may(ctx fiber.Ctx, action auth.Action, level auth.Permission) error {
+	name, key := target(ctx)
+	if utils.ContextKeyPublicBucket.IsSet(ctx) {
+		return auth.VerifyPublicAccess(ctx, g, action, level, name, key)
+	}
+	options := g.access(ctx, level)
+	options.Object, options.Actions = key, []auth.Action{action}
+	return auth.VerifyAccess(ctx, g, options)
+}
+
+// signer returns the account for which an access key signs.
+func (g *Gateway) signer(access string) (auth.Account, error) {
+	account, err := keys{g}.GetUserAccount(access)
+	if errors.Is(err, auth.ErrNoSuchUser) {
+		err = s3err.GetInvalidAccessKeyIdErr(access)
+	}
+	return account, err
+}
+
 // mayCopy checks whether an account may read what a request copies.
 func (g *Gateway) mayCopy(ctx fiber.Ctx, account auth.Account) error {
-	name, key, _, err := backend.ParseCopySource(ctx.Get("X-Amz-Copy-Source"))
+	name, key, _, err := backend.ParseCopySource(copySource(ctx))
 	if err != nil {
 		return err
 	}
@@ -104,7 +130,7 @@ func (g *Gateway) mayCopy(ctx fiber.Ctx, account auth.Account) error {
 	})
 }
 
-// ownersOnly is the access control list of every bucket. Policies let others in.
+// ownersOnly is the ACL of every bucket as the library sees it. Policies let others in.
 func ownersOnly(b social.Bucket) auth.ACL {
 	return auth.ACL{Owner: b.Owner, Grantees: []auth.Grantee{
 		{Access: b.Owner, Permission: auth.PermissionFullControl, Type: types.TypeCanonicalUser},
@@ -155,10 +181,7 @@ func (g *Gateway) verifyLink(stream bool) fiber.Handler {
 		if now := time.Now(); now.Unix() > until {
 			return s3err.GetExpiredPresignedURLError(0, time.Unix(until, 0).UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 		}
-		account, err := keys{g}.GetUserAccount(access)
-		if errors.Is(err, auth.ErrNoSuchUser) {
-			return s3err.GetInvalidAccessKeyIdErr(access)
-		}
+		account, err := g.signer(access)
 		if err != nil {
 			return err
 		}

@@ -6,14 +6,13 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/gofiber/fiber/v3"
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
@@ -21,6 +20,7 @@ import (
 	"grapevine/services/objects"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // ListBuckets implements backend.Backend.
@@ -52,22 +52,26 @@ func (g *Gateway) CreateBucket(request context.Context, in *s3.CreateBucketInput
 	if !ok || account.Access == "" {
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
-	if in.ObjectLockEnabledForBucket != nil && *in.ObjectLockEnabledForBucket {
-		return s3err.GetAPIError(s3err.ErrNotImplemented)
+	if owner := requested(request, "x-amz-expected-bucket-owner"); owner != "" && owner != account.Access {
+		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
 	if !utils.IsValidBucketName(*in.Bucket) || len(*in.Bucket) > social.MaxBucketName {
 		return s3err.GetBucketErr(s3err.ErrInvalidBucketName, *in.Bucket)
 	}
-	var tags map[string]string
+	fields := []store.FieldValue{
+		schema.Flag(schema.FieldBucketPublic, asksPublic(request)),
+		schema.Flag(schema.FieldBucketNoACLs, in.ObjectOwnership == types.ObjectOwnershipBucketOwnerEnforced),
+	}
 	if in.CreateBucketConfiguration != nil && len(in.CreateBucketConfiguration.Tags) > 0 {
-		var err error
-		if tags, err = backend.ParseCreateBucketTags(in.CreateBucketConfiguration.Tags); err != nil {
+		tags, err := backend.ParseCreateBucketTags(in.CreateBucketConfiguration.Tags)
+		if err != nil {
 			return err
 		}
+		fields = append(fields, store.FieldValue{ID: schema.FieldBucketTags, Value: schema.EncodeTags(tags)})
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.CreateBucket(ctx, account.Access, *in.Bucket, tags), *in.Bucket, "")
+	return g.answer(g.cfg.Objects.CreateBucket(ctx, account.Access, *in.Bucket, fields), *in.Bucket, "")
 }
 
 // HeadBucket implements backend.Backend.
@@ -96,25 +100,6 @@ func (g *Gateway) set(request context.Context, name string, field uint8, value [
 	ctx, cancel := g.begin()
 	defer cancel()
 	return g.answer(g.cfg.Objects.SetBucket(ctx, b, field, value), name, "")
-}
-
-// GetBucketPolicy implements backend.Backend.
-func (g *Gateway) GetBucketPolicy(request context.Context, name string) ([]byte, error) {
-	b, err := g.bucket(request, name)
-	if err == nil && b.Policy == nil {
-		err = s3err.GetAPIError(s3err.ErrNoSuchBucketPolicy)
-	}
-	return b.Policy, err
-}
-
-// PutBucketPolicy implements backend.Backend.
-func (g *Gateway) PutBucketPolicy(request context.Context, name string, policy []byte) error {
-	return g.set(request, name, schema.FieldBucketPolicy, policy)
-}
-
-// DeleteBucketPolicy implements backend.Backend.
-func (g *Gateway) DeleteBucketPolicy(request context.Context, name string) error {
-	return g.set(request, name, schema.FieldBucketPolicy, nil)
 }
 
 // GetBucketCors implements backend.Backend.
@@ -164,12 +149,6 @@ func (g *Gateway) GetBucketVersioning(request context.Context, name string) (s3r
 	return s3response.GetBucketVersioningOutput{}, err
 }
 
-// GetBucketOwnershipControls implements backend.Backend: all objects are the bucket owner's.
-func (g *Gateway) GetBucketOwnershipControls(request context.Context, name string) (types.ObjectOwnership, error) {
-	_, err := g.bucket(request, name)
-	return types.ObjectOwnershipBucketOwnerEnforced, err
-}
-
 // GetObjectLockConfiguration implements backend.Backend: there are no locks.
 func (g *Gateway) GetObjectLockConfiguration(context.Context, string) ([]byte, error) {
 	return nil, s3err.GetAPIError(s3err.ErrObjectLockConfigurationNotFound)
@@ -209,7 +188,12 @@ func (g *Gateway) list(request context.Context, name string, cut objects.Query) 
 		case "", string(types.EncodingTypeUrl):
 			p.encoding = types.EncodingType(encoding)
 		default:
-			return p, s3err.APIError{Code: "InvalidArgument", Description: "Invalid Encoding Method specified in Request", HTTPStatusCode: fasthttp.StatusBadRequest}
+			return p, invalid("Invalid Encoding Method specified in Request")
+		}
+	}
+	for name, text := range map[string]string{"prefix": cut.Prefix, "delimiter": cut.Delimiter, "marker, start-after or continuation-token": cut.After} {
+		if !utf8.ValidString(text) {
+			return p, invalid("The %s must be UTF-8, as keys are.", name)
 		}
 	}
 	if cut.Limit == 0 {
@@ -252,7 +236,7 @@ func (g *Gateway) ListObjects(request context.Context, in *s3.ListObjectsInput) 
 	more := p.next != ""
 	return s3response.ListObjectsResult{
 		Name: in.Bucket, Prefix: p.always(cut.Prefix), Delimiter: p.text(cut.Delimiter), Marker: p.always(cut.After), MaxKeys: in.MaxKeys,
-		EncodingType: p.encoding, IsTruncated: &more, NextMarker: p.text(objects.Marker(p.next)),
+		EncodingType: p.encoding, IsTruncated: &more, NextMarker: p.text(p.next),
 		Contents: p.contents(true), CommonPrefixes: p.prefixes,
 	}, err
 }
@@ -265,7 +249,7 @@ func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Inp
 		if err != nil {
 			return s3response.ListObjectsV2Result{}, s3err.GetAPIError(s3err.ErrInvalidRequest)
 		}
-		cut.After = after
+		cut.After = strings.TrimSuffix(after, "\xff") // as the tokens of earlier builds may end
 	}
 	p, err := g.list(request, *in.Bucket, cut)
 	more, count := p.next != "", int32(len(p.objects)+len(p.prefixes))
@@ -297,7 +281,7 @@ func (g *Gateway) ListObjectVersions(request context.Context, in *s3.ListObjectV
 		EncodingType: p.encoding, IsTruncated: &more, CommonPrefixes: p.prefixes,
 	}
 	if more {
-		out.NextKeyMarker, out.NextVersionIdMarker = p.text(objects.Marker(p.next)), &version
+		out.NextKeyMarker, out.NextVersionIdMarker = p.text(p.next), &version
 	}
 	for _, o := range p.contents(true) {
 		out.Versions = append(out.Versions, s3response.ObjectVersion{
@@ -306,19 +290,6 @@ func (g *Gateway) ListObjectVersions(request context.Context, in *s3.ListObjectV
 		})
 	}
 	return out, err
-}
-
-// objectACL answers with the access control list of an object's bucket. The library's own answer is
-// XML that clients cannot read.
-func (g *Gateway) objectACL(ofBucket controllers.Controller) controllers.Controller {
-	return func(ctx fiber.Ctx) (*controllers.Response, error) {
-		reply, err := ofBucket(ctx)
-		if err == nil {
-			name, key, _ := strings.Cut(strings.TrimPrefix(ctx.Path(), "/"), "/")
-			_, _, err = g.object(ctx.RequestCtx(), name, key, ctx.Query("versionId"))
-		}
-		return reply, err
-	}
 }
 
 // value returns what p points to, and the zero value for nil.

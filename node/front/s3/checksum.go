@@ -1,12 +1,14 @@
 package s3
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"reflect"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
@@ -119,8 +121,22 @@ func together(kind string, parts []social.Part) (social.Checksum, error) {
 // one, is c.
 func agrees(in any, c social.Checksum) error {
 	bare, _, _ := strings.Cut(c.Value, "-") // without the number of parts
-	if algorithm, sum := given(in); sum != "" && algorithm == c.Algorithm && sum != c.Value && sum != bare {
+	switch algorithm, sum := given(in); {
+	case sum == "":
+	case algorithm != c.Algorithm:
+		return invalid("x-amz-checksum-%s cannot be checked: name its algorithm when the upload begins.", strings.ToLower(algorithm))
+	case sum != c.Value && sum != bare:
 		return s3err.GetChecksumBadDigestErr(types.ChecksumAlgorithm(algorithm))
 	}
 	return nil
+}
+
+// verifyMD5 checks a short body against Content-MD5 alone. It is for the completion of an upload,
+// whose other checksums are those of the object.
+func verifyMD5(ctx fiber.Ctx) error {
+	r, err := utils.NewHashReader(bytes.NewReader(ctx.BodyRaw()), ctx.Get("Content-Md5"), utils.HashTypeContentMD5)
+	if err == nil {
+		_, err = io.Copy(io.Discard, r)
+	}
+	return err
 }

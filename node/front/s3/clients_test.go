@@ -22,16 +22,19 @@ func python(t *testing.T) string {
 func TestApplicationsWithBoto3FindWhatTheyKnow(t *testing.T) {
 	program := python(t)
 	s := newStand(t)
-	ada, bob := s.key("ada"), s.key("bob")
-	s.env = []string{"OTHER_ACCESS_KEY_ID=" + bob.AccessKey, "OTHER_SECRET_ACCESS_KEY=" + bob.SecretKey}
-	script, err := filepath.Abs("testdata/application.py")
-	if err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"application", "conditions", "sharing"} {
+		t.Run(name, func(t *testing.T) {
+			script, err := filepath.Abs("testdata/" + name + ".py")
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.run(t, program, "-B", script)
+		})
 	}
-	s.run(ada, program, "-B", script)
 }
 
 func TestTheToolsOfS3Work(t *testing.T) {
+	s := newStand(t)
 	for _, c := range []struct{ program, script string }{
 		{"aws", `
 aws s3 mb s3://my-bucket
@@ -55,8 +58,22 @@ s3 sync s3://my-bucket/tree/ back/ && diff -r tree back
 s3 info s3://my-bucket/tree/a | grep 'File size: 4'
 s3 cp s3://my-bucket/tree/a s3://my-bucket/copy
 test "$(curl -fsS "$(s3 signurl s3://my-bucket/copy +60)")" = one
+s3 setacl --acl-public s3://my-bucket/copy
+test "$(curl -fsS "$AWS_ENDPOINT_URL/my-bucket/copy")" = one
+s3 setacl --acl-private s3://my-bucket/copy
+curl -sS "$AWS_ENDPOINT_URL/my-bucket/copy" | grep AccessDenied
+s3 ls s3://my-bucket/ | grep 'DIR .*/tree/'
 s3 rb --recursive s3://my-bucket
 test -z "$(s3 ls)"`},
+		{"rclone", `
+export RCLONE_S3_PROVIDER=Other RCLONE_S3_ENV_AUTH=true RCLONE_S3_ENDPOINT=$AWS_ENDPOINT_URL RCLONE_S3_LIST_CHUNK=1 RCLONE_RETRIES=1 RCLONE_LOW_LEVEL_RETRIES=1
+unset AWS_CA_BUNDLE
+echo three > tree/😀
+rclone sync --s3-acl public-read tree :s3:my-bucket
+rclone check tree :s3:my-bucket
+test "$(curl -fsS "$AWS_ENDPOINT_URL/my-bucket/a")" = one
+rclone purge :s3:my-bucket
+test -z "$(rclone lsd :s3:)"`},
 	} {
 		t.Run(c.program, func(t *testing.T) {
 			for _, program := range []string{c.program, "curl"} {
@@ -64,8 +81,7 @@ test -z "$(s3 ls)"`},
 					t.Skipf("there is no %s here; .ci/test-programs installs it", program)
 				}
 			}
-			s := newStand(t)
-			s.run(s.key("ada"), "bash", "-exc", "mkdir -p tree/ü back; echo one > tree/a; echo two > 'tree/ü/b c+d'; head -c 20000000 /dev/urandom > big\n"+c.script)
+			s.run(t, "bash", "-exc", "mkdir -p tree/ü back; echo one > tree/a; echo two > 'tree/ü/b c+d'; head -c 20000000 /dev/urandom > big\n"+c.script)
 		})
 	}
 }
@@ -76,8 +92,7 @@ func TestOtherWaysOfHTTPAreAnswered(t *testing.T) {
 		t.Skip("there is no curl here")
 	}
 	s := newStand(t)
-	ada := s.key("ada")
-	out := s.run(ada, "bash", "-ec", `
+	out := s.run(t, "bash", "-ec", `
 c() { curl -sS --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H 'X-Amz-Content-Sha256: UNSIGNED-PAYLOAD' -w '%{http_code}\n' "$@"; }
 c -X PUT $AWS_ENDPOINT_URL/my-bucket
 head -c 5000000 /dev/zero > big

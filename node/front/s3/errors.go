@@ -3,6 +3,7 @@ package s3
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"github.com/versity/versitygw/s3err"
@@ -61,4 +62,9 @@ func (g *Gateway) answer(err error, bucket, upload string) error {
 	}
 	g.cfg.Log.Error("an S3 request failed", "bucket", bucket, "error", err)
 	return s3err.GetAPIError(s3err.ErrInternalError)
+}
+
+// invalid is the refusal of a value in a request.
+func invalid(format string, args ...any) error {
+	return s3err.APIError{Code: "InvalidArgument", Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusBadRequest}
 }

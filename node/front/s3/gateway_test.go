@@ -1,44 +1,108 @@
 package s3_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"log/slog"
 	"net"
+	"net/http/httptest"
 	"os"
 	"os/exec"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"grapevine/node"
+	"grapevine/node/config"
 	"grapevine/node/front/s3"
-	"grapevine/services/objects"
-	"grapevine/services/platform/files"
-	"grapevine/services/platform/servicetest"
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/users"
+	"grapevine/store/blocks"
+	"grapevine/store/memdb"
 )
 
-// stand is a gateway over a store in memory. The library allows one at a time in a process, so
-// tests that have one are not parallel.
+// cluster starts five nodes in memory, so that two have no copy of any one row.
+func cluster(t *testing.T, options simnet.Options) (nodes []*node.Node) {
+	t.Helper()
+	network := simnet.New(options)
+	t.Cleanup(network.Close)
+	for i := range 5 {
+		cfg := config.Default("unused")
+		if cfg.PartitionBits = 3; i > 0 {
+			cfg.Join = []string{"node-0:7402"}
+		}
+		host := network.Join(p2p.NodeID(fmt.Sprint("node-", i)), p2p.Addrs{})
+		n, err := node.Assemble(cfg, node.Deps{
+			Engine: memdb.New(), Blocks: new(blocks.Memory), Transport: host.Transport(), Broadcaster: host.Broadcaster(), Members: host.Members(),
+			Secret: config.Secret{1}, Now: time.Now, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
+		}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() {
+			if err := n.Close(); err != nil {
+				t.Error(err)
+			}
+		})
+		nodes = append(nodes, n)
+	}
+	unsettled := func(n *node.Node) bool {
+		for _, p := range n.Store().Status() {
+			if !slices.Equal(p.Owners, nodes[0].Store().Ring().Owners(p.ID)) {
+				return true
+			}
+		}
+		return !n.Active()
+	}
+	for deadline := time.Now().Add(2 * time.Minute); slices.ContainsFunc(nodes, func(n *node.Node) bool { return !n.Active() }) || slices.ContainsFunc(nodes, unsettled); {
+		if time.Now().After(deadline) {
+			t.Fatal("the nodes do not form a cluster")
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	return nodes
+}
+
+// signUp makes an account with an access key.
+func signUp(t *testing.T, n *node.Node, name string) (id string, key social.AccessKey) {
+	t.Helper()
+	r, w := httptest.NewRequest("POST", "/v1/users", strings.NewReader(`{"username":"`+name+`","password":"correct horse"}`)), httptest.NewRecorder()
+	r.Header.Set("Content-Type", "application/json")
+	n.Handler().ServeHTTP(w, r)
+	var user struct{ ID string }
+	if err := json.Unmarshal(w.Body.Bytes(), &user); err != nil || user.ID == "" {
+		t.Fatalf("signing up: %d %s", w.Code, w.Body)
+	}
+	key, err := n.Objects().NewKey(schema.Majority(t.Context()), social.Identity{User: user.ID, TokenID: "token"}, user.ID, "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return user.ID, key
+}
+
+// stand is a gateway on a node that has no copy of the rows of its first account. The library allows
+// one gateway at a time in a process, so tests that have one are not parallel.
 type stand struct {
-	t       *testing.T
-	rows    *servicetest.Store
-	users   *users.Service
-	objects *objects.Service
-	url     string
-	env     []string // of programs, besides the keys
+	env []string // of programs
 }
 
 func newStand(t *testing.T) *stand {
 	t.Helper()
-	rows := servicetest.New(nil)
-	accounts, err := users.New(users.Config{Rows: rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	kept := objects.New(objects.Config{Rows: rows, Users: accounts, Files: files.New(files.Config{Rows: rows, Blocks: &servicetest.Blocks{}}), Key: []byte("key")})
+	nodes := cluster(t, simnet.Options{})
+	id, ada := signUp(t, nodes[0], "ada")
+	_, bob := signUp(t, nodes[0], "bob")
+	ring := nodes[0].Store().Ring()
+	owners := ring.Owners(ring.PartitionOf(schema.User(id).Slot))
+	stranger := nodes[slices.IndexFunc(nodes, func(n *node.Node) bool { return !slices.Contains(owners, n.ID()) })]
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := s3.New(s3.Config{Objects: kept, Log: slog.New(slog.NewTextHandler(t.Output(), nil)), MaxConnections: 64})
+	g := s3.New(s3.Config{Objects: stranger.Objects(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)), MaxConnections: 64})
 	served := make(chan error)
 	go func() { served <- g.Serve(l) }()
 	t.Cleanup(func() {
@@ -49,34 +113,21 @@ func newStand(t *testing.T) *stand {
 			t.Error(err)
 		}
 	})
-	return &stand{t, rows, accounts, kept, "http://" + l.Addr().String(), nil}
-}
-
-// key makes an account with an access key.
-func (s *stand) key(name string) social.AccessKey {
-	s.t.Helper()
-	session, err := s.users.Create(s.t.Context(), social.NewUser{Username: name, Password: "correct horse"})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	k, err := s.objects.NewKey(s.t.Context(), social.Identity{User: session.User.ID, TokenID: "token"}, session.User.ID, "", "")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return k
+	return &stand{[]string{
+		"AWS_ACCESS_KEY_ID=" + ada.AccessKey, "AWS_SECRET_ACCESS_KEY=" + ada.SecretKey, "OTHER_ACCESS_KEY_ID=" + bob.AccessKey, "OTHER_SECRET_ACCESS_KEY=" + bob.SecretKey,
+		"AWS_ENDPOINT_URL=http://" + l.Addr().String(), "AWS_DEFAULT_REGION=" + s3.Region, "AWS_EC2_METADATA_DISABLED=true",
+	}}
 }
 
 // run runs a program with the keys in its environment, as all clients of S3 take them.
-func (s *stand) run(k social.AccessKey, program string, args ...string) string {
-	s.t.Helper()
-	cmd := exec.CommandContext(s.t.Context(), program, args...)
-	cmd.Dir = s.t.TempDir()
-	cmd.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID="+k.AccessKey, "AWS_SECRET_ACCESS_KEY="+k.SecretKey,
-		"AWS_ENDPOINT_URL="+s.url, "AWS_DEFAULT_REGION="+s3.Region, "AWS_EC2_METADATA_DISABLED=true", "HOME="+cmd.Dir)
-	cmd.Env = append(cmd.Env, s.env...)
+func (s *stand) run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir = t.TempDir()
+	cmd.Env = slices.Concat(os.Environ(), s.env, []string{"HOME=" + cmd.Dir})
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		s.t.Errorf("%s %v: %v\n%s", program, args, err, out)
+		t.Errorf("%s %v: %v\n%s", program, args, err, out)
 	}
 	return string(out)
 }

@@ -1,23 +1,28 @@
 package s3
 
 import (
+	"cmp"
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/gofiber/fiber/v3"
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
 	"grapevine/services/objects"
 	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -25,36 +30,35 @@ import (
 // maxObject bounds the bytes of one request; larger objects arrive in parts.
 const maxObject = 5 << 30
 
-// maxDeleted bounds the keys that one request deletes.
-const maxDeleted = 1000
-
 // object returns an object and its bucket.
 func (g *Gateway) object(request context.Context, name, key, version string) (social.Bucket, social.Object, error) {
 	b, err := g.bucket(request, name)
+	if err == nil {
+		err = onlyVersion(key, version)
+	}
 	if err != nil {
 		return b, social.Object{}, err
 	}
-	if version != "" && version != noVersion {
-		return b, social.Object{}, s3err.GetNoSuchVersionErr(key, version)
+	read := readOf(request)
+	if o := read.object; o != nil {
+		read.object = nil
+		return b, *o, nil
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
 	o, err := g.cfg.Objects.Get(ctx, b, key)
+	if err == nil && read.public && !o.Public { // it has replaced the one that anyone might read
+		return b, social.Object{}, s3err.GetAPIError(s3err.ErrAccessDenied)
+	}
 	return b, o, g.answer(err, name, "")
 }
 
-// condition returns what has to hold of the present object for another to be put in its place.
-func condition(match, noneMatch *string) objects.Condition {
-	if match == nil && noneMatch == nil {
-		return nil
+// onlyVersion refuses all versions but the one that every object has.
+func onlyVersion(key, version string) error {
+	if version != "" && version != noVersion {
+		return s3err.GetNoSuchVersionErr(key, version)
 	}
-	return func(present *social.Object) error {
-		etag := ""
-		if present != nil {
-			etag = present.ETag
-		}
-		return backend.EvaluateObjectPutPreconditions(etag, match, noneMatch, present != nil)
-	}
+	return nil
 }
 
 // The headers that readers of an object get as its writer set them.
@@ -98,7 +102,11 @@ func (g *Gateway) PutObject(request context.Context, in s3response.PutObjectInpu
 	if err != nil {
 		return out, err
 	}
-	o := social.Object{Key: *in.Key, Metadata: in.Metadata, Headers: headers(map[string]*string{
+	may, err := writeCondition(request)
+	if err != nil {
+		return out, err
+	}
+	o := social.Object{Key: *in.Key, Public: asksPublic(request), Metadata: in.Metadata, Headers: headers(map[string]*string{
 		contentType: in.ContentType, contentEncoding: in.ContentEncoding, contentDisposition: in.ContentDisposition,
 		contentLanguage: in.ContentLanguage, cacheControl: in.CacheControl, expires: in.Expires, redirect: in.WebsiteRedirectLocation,
 	})}
@@ -109,7 +117,7 @@ func (g *Gateway) PutObject(request context.Context, in s3response.PutObjectInpu
 	if err != nil {
 		return out, err
 	}
-	o, err = g.cfg.Objects.Put(store.WithRequest(g.ctx, &store.Request{}), b, o, body, maxObject, sum, condition(in.IfMatch, in.IfNoneMatch))
+	o, err = g.cfg.Objects.Put(store.WithRequest(g.ctx, &store.Request{}), b, o, body, maxObject, sum, may)
 	if err != nil {
 		return out, g.answer(err, *in.Bucket, "")
 	}
@@ -122,7 +130,6 @@ func (g *Gateway) PutObject(request context.Context, in s3response.PutObjectInpu
 func (g *Gateway) HeadObject(request context.Context, in *s3.HeadObjectInput) (*s3.HeadObjectOutput, error) {
 	got, err := g.describe(request, &s3.GetObjectInput{
 		Bucket: in.Bucket, Key: in.Key, VersionId: in.VersionId, Range: in.Range, PartNumber: in.PartNumber, ChecksumMode: in.ChecksumMode,
-		IfMatch: in.IfMatch, IfNoneMatch: in.IfNoneMatch, IfModifiedSince: in.IfModifiedSince, IfUnmodifiedSince: in.IfUnmodifiedSince,
 	})
 	if err != nil {
 		return nil, err
@@ -194,14 +201,11 @@ func (g *Gateway) describe(request context.Context, in *s3.GetObjectInput) (desc
 	if err != nil {
 		return described{}, err
 	}
-	err = backend.EvaluatePreconditions(o.ETag, o.Modified.Truncate(time.Second), backend.PreConditions{
-		IfMatch: unquoted(in.IfMatch), IfNoneMatch: unquoted(in.IfNoneMatch), IfModSince: in.IfModifiedSince, IfUnmodeSince: in.IfUnmodifiedSince,
-	})
-	if err != nil {
-		if r, ok := request.(*fasthttp.RequestCtx); ok {
-			r.Response.Header.Set("ETag", *quoted(o.ETag)) // caches need it in a 304
-		}
+	if err := checkRead(request, o); err != nil {
 		return described{}, err
+	}
+	if !rangeHolds(request, o) {
+		in.Range = nil
 	}
 	from, length, part, err := extent(o, in)
 	if err != nil {
@@ -247,92 +251,6 @@ func extent(o social.Object, in *s3.GetObjectInput) (from, length int64, part bo
 	return from, o.Parts[number-1], true, nil
 }
 
-func unquoted(etag *string) *string { return backend.TrimEtag(etag) }
-
-// CopyObject implements backend.Backend.
-func (g *Gateway) CopyObject(request context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
-	var out s3response.CopyObjectOutput
-	source, key, version, err := backend.ParseCopySource(*in.CopySource)
-	if err != nil {
-		return out, err
-	}
-	from, original, err := g.object(request, source, key, version)
-	if err != nil {
-		return out, err
-	}
-	err = backend.EvaluatePreconditions(original.ETag, original.Modified.Truncate(time.Second), backend.PreConditions{
-		IfMatch: unquoted(in.CopySourceIfMatch), IfNoneMatch: unquoted(in.CopySourceIfNoneMatch),
-		IfModSince: in.CopySourceIfModifiedSince, IfUnmodeSince: in.CopySourceIfUnmodifiedSince,
-	})
-	if errors.Is(err, s3err.GetAPIError(s3err.ErrNotModified)) {
-		err = s3err.GetPreconditionFailedErr(s3err.ConditionIfNoneMatch)
-	}
-	if err != nil {
-		return out, err
-	}
-	b, err := g.bucket(request, *in.Bucket)
-	if err != nil {
-		return out, err
-	}
-	o := social.Object{Key: *in.Key, Headers: original.Headers, Metadata: original.Metadata, Tags: original.Tags}
-	if in.MetadataDirective == types.MetadataDirectiveReplace {
-		o.Metadata, o.Headers = in.Metadata, headers(map[string]*string{
-			contentType: in.ContentType, contentEncoding: in.ContentEncoding, contentDisposition: in.ContentDisposition,
-			contentLanguage: in.ContentLanguage, cacheControl: in.CacheControl, expires: in.Expires, redirect: in.WebsiteRedirectLocation,
-		})
-	} else if from.Owner == b.Owner && from.Name == b.Name && key == *in.Key {
-		return out, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
-	}
-	if in.TaggingDirective == types.TaggingDirectiveReplace {
-		if o.Tags, err = backend.ParseObjectTags(value(in.Tagging)); err != nil {
-			return out, err
-		}
-	}
-	o, err = g.cfg.Objects.Copy(store.WithRequest(g.ctx, &store.Request{}), original, b, o, nil)
-	if err != nil {
-		return out, g.answer(err, *in.Bucket, "")
-	}
-	out.CopyObjectResult = &s3response.CopyObjectResult{ETag: quoted(o.ETag), LastModified: &o.Modified}
-	show(out.CopyObjectResult, o.Checksum)
-	return out, nil
-}
-
-// DeleteObject implements backend.Backend.
-func (g *Gateway) DeleteObject(request context.Context, in *s3.DeleteObjectInput) (*s3.DeleteObjectOutput, error) {
-	out, err := g.DeleteObjects(request, &s3.DeleteObjectsInput{
-		Bucket: in.Bucket, Delete: &types.Delete{Objects: []types.ObjectIdentifier{{Key: in.Key, VersionId: in.VersionId}}},
-	})
-	if err == nil && len(out.Error) > 0 {
-		err = s3err.GetNoSuchVersionErr(*in.Key, value(in.VersionId))
-	}
-	return &s3.DeleteObjectOutput{}, err
-}
-
-// DeleteObjects implements backend.Backend.
-func (g *Gateway) DeleteObjects(request context.Context, in *s3.DeleteObjectsInput) (s3response.DeleteResult, error) {
-	var out s3response.DeleteResult
-	b, err := g.bucket(request, *in.Bucket)
-	if err != nil {
-		return out, err
-	}
-	if len(in.Delete.Objects) > maxDeleted {
-		return out, s3err.GetAPIError(s3err.ErrMalformedXML) // as S3 says it
-	}
-	var gone []string
-	for _, o := range in.Delete.Objects {
-		if version := value(o.VersionId); version != "" && version != noVersion {
-			code, text := "NoSuchVersion", "The specified version does not exist."
-			out.Error = append(out.Error, types.Error{Key: o.Key, VersionId: o.VersionId, Code: &code, Message: &text})
-			continue
-		}
-		gone = append(gone, value(o.Key))
-		out.Deleted = append(out.Deleted, types.DeletedObject{Key: o.Key, VersionId: o.VersionId})
-	}
-	ctx, cancel := g.begin()
-	defer cancel()
-	return out, g.answer(g.cfg.Objects.Delete(ctx, b, gone...), *in.Bucket, "")
-}
-
 // GetObjectTagging implements backend.Backend.
 func (g *Gateway) GetObjectTagging(request context.Context, name, key, version string) (map[string]string, error) {
 	_, o, err := g.object(request, name, key, version)
@@ -344,13 +262,18 @@ func (g *Gateway) GetObjectTagging(request context.Context, name, key, version s
 
 // PutObjectTagging implements backend.Backend.
 func (g *Gateway) PutObjectTagging(request context.Context, name, key, version string, tags map[string]string) error {
+	return g.setObject(request, name, key, version, store.FieldValue{ID: schema.FieldObjectTags, Value: schema.EncodeTags(tags)})
+}
+
+// setObject changes a field of an object's row.
+func (g *Gateway) setObject(request context.Context, name, key, version string, field store.FieldValue) error {
 	b, _, err := g.object(request, name, key, version)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.SetTags(ctx, b, key, tags), name, "")
+	return g.answer(g.cfg.Objects.SetObject(ctx, b, key, field), name, "")
 }
 
 // DeleteObjectTagging implements backend.Backend.
@@ -361,6 +284,9 @@ func (g *Gateway) DeleteObjectTagging(request context.Context, name, key, versio
 // GetObjectAttributes implements backend.Backend.
 func (g *Gateway) GetObjectAttributes(request context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
 	_, o, err := g.object(request, *in.Bucket, *in.Key, value(in.VersionId))
+	if err == nil {
+		err = checkRead(request, o)
+	}
 	if err != nil {
 		return s3response.GetObjectAttributesResponse{}, err
 	}
@@ -369,5 +295,46 @@ func (g *Gateway) GetObjectAttributes(request context.Context, in *s3.GetObjectA
 		out.Checksum = &types.Checksum{}
 		show(out.Checksum, o.Checksum)
 	}
+	if len(o.Parts) == 0 {
+		return out, nil
+	}
+	after, err := strconv.Atoi(cmp.Or(value(in.PartNumberMarker), "0"))
+	if err != nil || after < 0 || in.MaxParts == nil {
+		return out, invalid("x-amz-part-number-marker and x-amz-max-parts must be numbers, from 0 on.")
+	}
+	page := &s3response.ObjectParts{PartNumberMarker: after, MaxParts: int(*in.MaxParts)}
+	for i := after; i < len(o.Parts) && len(page.Parts) < page.MaxParts; i++ {
+		part := types.ObjectPart{PartNumber: new(int32(i + 1)), Size: &o.Parts[i]}
+		if i < len(o.PartSums) {
+			show(&part, social.Checksum{Algorithm: o.Checksum.Algorithm, Value: o.PartSums[i]})
+		}
+		page.Parts, page.NextPartNumberMarker = append(page.Parts, part), i+1
+	}
+	page.IsTruncated, out.ObjectParts = after+len(page.Parts) < len(o.Parts), page
+	request.(*fasthttp.RequestCtx).SetUserValue(partsCount{}, len(o.Parts))
 	return out, nil
+}
+
+// partsCount is the key under which a request keeps the number of its object's parts.
+type partsCount struct{}
+
+// withPartsCount adds the number of parts to the library's reply to GetObjectAttributes, which has
+// no member for it.
+func withPartsCount(attributes controllers.Controller) controllers.Controller {
+	type parts struct {
+		*s3response.ObjectParts
+		PartsCount any
+	}
+	type counted struct {
+		XMLName xml.Name `xml:"GetObjectAttributesResponse"`
+		s3response.GetObjectAttributesResponse
+		ObjectParts parts
+	}
+	return func(ctx fiber.Ctx) (*controllers.Response, error) {
+		r, err := attributes(ctx)
+		if out, ok := r.Data.(s3response.GetObjectAttributesResponse); ok && out.ObjectParts != nil {
+			r.Data = counted{GetObjectAttributesResponse: out, ObjectParts: parts{out.ObjectParts, ctx.Locals(partsCount{})}}
+		}
+		return r, err
+	}
 }

@@ -1,6 +1,8 @@
 package s3
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -47,7 +49,7 @@ type route struct {
 }
 
 func (g *Gateway) offered(c controllers.S3ApiController) []route {
-	const read, write, readACP = auth.PermissionRead, auth.PermissionWrite, auth.PermissionReadAcp
+	const read, write, readACP, writeACP = auth.PermissionRead, auth.PermissionWrite, auth.PermissionReadAcp, auth.PermissionWriteAcp
 	return []route{
 		{"GET", service, "", false, c.ListBuckets, metrics.ActionListAllMyBuckets, "", read, short},
 
@@ -60,7 +62,8 @@ func (g *Gateway) offered(c controllers.S3ApiController) []route {
 		{"GET", bucket, "uploads", false, c.ListMultipartUploads, metrics.ActionListMultipartUploads, auth.ListBucketMultipartUploadsAction, read, short},
 		{"GET", bucket, "location", false, c.GetBucketLocation, metrics.ActionGetBucketLocation, auth.GetBucketLocationAction, read, short},
 		{"GET", bucket, "versioning", false, c.GetBucketVersioning, metrics.ActionGetBucketVersioning, auth.GetBucketVersioningAction, read, short},
-		{"GET", bucket, "acl", false, c.GetBucketAcl, metrics.ActionGetBucketAcl, auth.GetBucketAclAction, readACP, short},
+		{"GET", bucket, "acl", false, g.getACL(auth.GetBucketAclAction), metrics.ActionGetBucketAcl, auth.GetBucketAclAction, readACP, short},
+		{"PUT", bucket, "acl", false, g.putACL(auth.PutBucketAclAction), metrics.ActionPutBucketAcl, auth.PutBucketAclAction, writeACP, short},
 		{"GET", bucket, "policy", false, c.GetBucketPolicy, metrics.ActionGetBucketPolicy, auth.GetBucketPolicyAction, read, short},
 		{"PUT", bucket, "policy", false, c.PutBucketPolicy, metrics.ActionPutBucketPolicy, auth.PutBucketPolicyAction, write, short},
 		{"DELETE", bucket, "policy", false, c.DeleteBucketPolicy, metrics.ActionDeleteBucketPolicy, auth.PutBucketPolicyAction, write, short},
@@ -71,15 +74,17 @@ func (g *Gateway) offered(c controllers.S3ApiController) []route {
 		{"GET", bucket, "tagging", false, c.GetBucketTagging, metrics.ActionGetBucketTagging, auth.GetBucketTaggingAction, read, short},
 		{"PUT", bucket, "tagging", false, c.PutBucketTagging, metrics.ActionPutBucketTagging, auth.PutBucketTaggingAction, write, checked},
 		{"DELETE", bucket, "tagging", false, c.DeleteBucketTagging, metrics.ActionDeleteBucketTagging, auth.PutBucketTaggingAction, write, short},
-		{"POST", bucket, "delete", false, c.DeleteObjects, metrics.ActionDeleteObjects, auth.DeleteObjectAction, write, checked},
+		{"POST", bucket, "delete", false, g.deleteObjects, metrics.ActionDeleteObjects, auth.DeleteObjectAction, write, checked},
+		{"POST", bucket, "", false, g.postObject, metrics.ActionPostObject, auth.PutObjectAction, write, content},
 
 		{"PUT", object, "", false, c.PutObject, metrics.ActionPutObject, auth.PutObjectAction, write, content},
 		{"PUT", object, "", true, c.CopyObject, metrics.ActionCopyObject, auth.PutObjectAction, write, short},
 		{"HEAD", object, "", false, c.HeadObject, metrics.ActionHeadObject, auth.GetObjectAction, read, short},
 		{"GET", object, "", false, c.GetObject, metrics.ActionGetObject, auth.GetObjectAction, read, short},
 		{"DELETE", object, "", false, c.DeleteObject, metrics.ActionDeleteObject, auth.DeleteObjectAction, write, short},
-		{"GET", object, "attributes", false, c.GetObjectAttributes, metrics.ActionGetObjectAttributes, auth.GetObjectAttributesAction, read, short},
-		{"GET", object, "acl", false, g.objectACL(c.GetBucketAcl), metrics.ActionGetObjectAcl, auth.GetObjectAclAction, readACP, short},
+		{"GET", object, "attributes", false, withPartsCount(c.GetObjectAttributes), metrics.ActionGetObjectAttributes, auth.GetObjectAttributesAction, read, short},
+		{"GET", object, "acl", false, g.getACL(auth.GetObjectAclAction), metrics.ActionGetObjectAcl, auth.GetObjectAclAction, readACP, short},
+		{"PUT", object, "acl", false, g.putACL(auth.PutObjectAclAction), metrics.ActionPutObjectAcl, auth.PutObjectAclAction, writeACP, short},
 		{"GET", object, "tagging", false, c.GetObjectTagging, metrics.ActionGetObjectTagging, auth.GetObjectTaggingAction, read, short},
 		{"PUT", object, "tagging", false, c.PutObjectTagging, metrics.ActionPutObjectTagging, auth.PutObjectTaggingAction, write, short},
 		{"DELETE", object, "tagging", false, c.DeleteObjectTagging, metrics.ActionDeleteObjectTagging, auth.DeleteObjectTaggingAction, write, short},
@@ -93,17 +98,26 @@ func (g *Gateway) offered(c controllers.S3ApiController) []route {
 	}
 }
 
-// parts are the words in queries that make a request one about a part of a thing. S3 has more of
-// them than this gateway; the others must not be taken for requests about the thing itself.
-var parts = []string{
-	"accelerate", "acl", "analytics", "attributes", "cors", "delete", "encryption", "intelligent-tiering", "inventory",
-	"legal-hold", "lifecycle", "list-type", "location", "logging", "metadataConfiguration", "metadataTable", "metrics", "notification", "object-lock",
-	"ownershipControls", "policy", "policyStatus", "publicAccessBlock", "renameObject", "replication", "requestPayment",
-	"restore", "retention", "select", "session", "tagging", "torrent", "uploadId", "uploads", "versioning", "versions", "website",
+// target returns the bucket and the key that a request is about.
+func target(ctx fiber.Ctx) (name, key string) {
+	name, key, _ = strings.Cut(strings.TrimPrefix(ctx.Path(), "/"), "/")
+	return name, key
 }
 
-// customerKey asks that only those who have a key can read an object. To ignore it would be to deceive.
-const customerKey = "X-Amz-Server-Side-Encryption-Customer-Algorithm"
+// copySource returns what a request copies, as its query or its headers name it; "" if nothing.
+func copySource(ctx fiber.Ctx) string {
+	const name = "X-Amz-Copy-Source"
+	source := ctx.Get(name)
+	for key, value := range ctx.Request().URI().QueryArgs().All() {
+		if strings.EqualFold(string(key), name) {
+			source = string(value) // the last, as in queryAsHeaders
+		}
+	}
+	return source
+}
+
+// reply is a reply with data as its XML body, or without a body for nil.
+func reply(data any) *controllers.Response { return &controllers.Response{Data: data} }
 
 // router returns the handler of all requests.
 func (g *Gateway) router() fiber.Handler {
@@ -113,64 +127,81 @@ func (g *Gateway) router() fiber.Handler {
 		at           level
 		copies       bool
 	}
+	// Parts are the words in queries that make a request one about a part of a thing. Those of
+	// missing features must not be taken for requests about the thing itself, so they come first.
+	var parts []string
+	for _, f := range missing {
+		parts = append(parts, strings.Fields(f.parts)...)
+	}
 	routes := map[place]fiber.Handler{}
 	for _, r := range g.offered(c) {
 		routes[place{r.method, r.part, r.at, r.copies}] = g.handler(r)
+		if r.part != "" && !slices.Contains(parts, r.part) {
+			parts = append(parts, r.part)
+		}
 	}
 	refuse := func(err error) fiber.Handler {
 		return controllers.ProcessHandlers(c.HandleErrorRoute(err), metrics.ActionUndetected, &controllers.Services{})
 	}
-	missing := refuse(s3err.GetAPIError(s3err.ErrNotImplemented))
 	options := controllers.ProcessHandlers(c.CORSOptions, metrics.ActionOptions, &controllers.Services{}, middlewares.ParseAcl(g))
 	return func(ctx fiber.Ctx) error {
-		name, key, _ := strings.Cut(strings.TrimPrefix(ctx.Path(), "/"), "/")
+		name, key := target(ctx)
 		p := place{method: ctx.Method(), at: service}
 		switch {
 		case key != "":
-			p.at, p.copies = object, ctx.Get("X-Amz-Copy-Source") != ""
+			p.at, p.copies = object, copySource(ctx) != ""
 		case name != "":
 			p.at = bucket
 		}
-		if !utf8.ValidString(key) || strings.ContainsRune(key, 0) {
+		if !utf8.ValidString(ctx.Path()) || strings.ContainsRune(ctx.Path(), 0) {
 			return refuse(s3err.GetAPIError(s3err.ErrBadRequest))(ctx)
 		}
-		query := ctx.Request().URI().QueryArgs()
-		for _, part := range parts {
-			if query.Has(part) {
-				p.part = part
-				break
-			}
+		if i := slices.IndexFunc(parts, ctx.Request().URI().QueryArgs().Has); i >= 0 {
+			p.part = parts[i]
 		}
 		if p.method == fiber.MethodOptions && name != "" {
 			return options(ctx)
 		}
-		if serve, ok := routes[p]; ok && ctx.Get(customerKey) == "" {
+		if serve, ok := routes[p]; ok {
 			return serve(ctx)
 		}
-		return missing(ctx)
+		return refuse(cmp.Or(missingPart(p.part), notOffered("the operation", strings.TrimSuffix(p.method+" "+ctx.Path()+"?"+p.part, "?"))))(ctx)
 	}
 }
 
 // handler returns what answers the requests of a route.
 func (g *Gateway) handler(r route) fiber.Handler {
-	stream := r.body == content
-	steps := []fiber.Handler{
-		bounded(stream), private,
-		middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream),
-		g.verifyLink(stream),
-		unless(utils.ContextKeyAuthenticated, middlewares.VerifyPresignedV4Signature(g.root, keys{g}, Region, stream)),
-		middlewares.VerifyV4Signature(g.root, keys{g}, Region, stream, r.method != fiber.MethodHead, true),
-	}
-	if r.method == fiber.MethodPut || r.method == fiber.MethodPost {
-		steps = append(steps, middlewares.VerifyChecksums(stream, r.body == checked, r.body == checked))
-	}
-	if r.at != service {
+	stream, form := r.body == content, r.name == metrics.ActionPostObject
+	steps := []fiber.Handler{bounded(stream), noteRead(r)}
+	if r.at != service { // first, so that pages can read refusals too
 		steps = append(steps, middlewares.ApplyBucketCORS(g, middlewares.BucketFromPath, ""))
+	}
+	if form {
+		r.at = object // once it is read
+		steps = append(steps, queryAsHeaders, g.readForm)
+	} else {
+		steps = append(steps,
+			middlewares.AuthorizePublicBucketAccess(g, r.name, r.needs, r.level, Region, stream),
+			g.verifyLink(stream),
+			unless(utils.ContextKeyAuthenticated, middlewares.VerifyPresignedV4Signature(g.root, keys{g}, Region, stream)),
+			middlewares.VerifyV4Signature(g.root, keys{g}, Region, stream, r.method != fiber.MethodHead, true),
+			queryAsHeaders,
+		)
+	}
+	steps = append(steps, onlyOffered(r))
+	switch {
+	case r.name == metrics.ActionCompleteMultipartUpload:
+		steps = append(steps, verifyMD5)
+	case !form && (r.method == fiber.MethodPut || r.method == fiber.MethodPost):
+		steps = append(steps, middlewares.VerifyChecksums(stream, r.body == checked, r.body == checked))
 	}
 	if r.at != service && r.name != metrics.ActionCreateBucket {
 		steps = append(steps, middlewares.ParseAcl(g), g.ownersMay(r))
 	}
-	return controllers.ProcessHandlers(r.do, r.name, &controllers.Services{}, steps...)
+	if r.name == metrics.ActionPutBucketPolicy {
+		steps = append(steps, func(ctx fiber.Ctx) error { return checkPolicy(ctx.BodyRaw()) })
+	}
+	return controllers.ProcessHandlers(r.do, r.name, &controllers.Services{}, append(steps, g.checkACL(r))...)
 }
 
 // unless skips a step if the request has a mark.
@@ -181,16 +212,6 @@ func unless(mark utils.ContextKey, step fiber.Handler) fiber.Handler {
 		}
 		return step(ctx)
 	}
-}
-
-// private refuses access control lists that let others in, rather than to keep what somebody
-// wanted to publish.
-func private(ctx fiber.Ctx) error {
-	switch ctx.Get("X-Amz-Acl") {
-	case "", "private", "bucket-owner-full-control", "bucket-owner-read":
-		return nil
-	}
-	return s3err.APIError{Code: "AccessControlListNotSupported", Description: "There are no access control lists. Let others read with a bucket policy.", HTTPStatusCode: fiber.StatusBadRequest}
 }
 
 // bounded refuses long bodies where the library would read them into memory.

@@ -37,7 +37,7 @@ func (g *Gateway) CreateMultipartUpload(request context.Context, in s3response.C
 		return out, err
 	}
 	o := social.Object{
-		Key: *in.Key, Metadata: in.Metadata, Checksum: social.Checksum{Algorithm: string(in.ChecksumAlgorithm), Type: string(in.ChecksumType)},
+		Key: *in.Key, Public: asksPublic(request), Metadata: in.Metadata, Checksum: social.Checksum{Algorithm: string(in.ChecksumAlgorithm), Type: string(in.ChecksumType)},
 		Headers: headers(map[string]*string{
 			contentType: in.ContentType, contentEncoding: in.ContentEncoding, contentDisposition: in.ContentDisposition,
 			contentLanguage: in.ContentLanguage, cacheControl: in.CacheControl, expires: in.Expires, redirect: in.WebsiteRedirectLocation,
@@ -82,11 +82,7 @@ func (g *Gateway) putPart(request context.Context, name, key, id string, number 
 // UploadPartCopy implements backend.Backend.
 func (g *Gateway) UploadPartCopy(request context.Context, in *s3.UploadPartCopyInput) (s3response.CopyPartResult, error) {
 	var out s3response.CopyPartResult
-	source, key, version, err := backend.ParseCopySource(*in.CopySource)
-	if err != nil {
-		return out, err
-	}
-	_, o, err := g.object(request, source, key, version)
+	source, o, err := g.source(request, *in.CopySource)
 	if err != nil {
 		return out, err
 	}
@@ -96,11 +92,11 @@ func (g *Gateway) UploadPartCopy(request context.Context, in *s3.UploadPartCopyI
 	}
 	r, err := g.cfg.Objects.Open(store.WithRequest(g.ctx, &store.Request{}), o)
 	if err != nil {
-		return out, g.answer(err, source, "")
+		return out, g.answer(err, source.Name, "")
 	}
 	defer r.Close()
 	if _, err := r.Seek(from, io.SeekStart); err != nil {
-		return out, g.answer(err, source, "")
+		return out, g.answer(err, source.Name, "")
 	}
 	p, err := g.putPart(request, *in.Bucket, *in.Key, *in.UploadId, int(value(in.PartNumber)), io.LimitReader(r, min(length, o.Size-from)), in)
 	if err != nil {
@@ -121,15 +117,30 @@ func (g *Gateway) CompleteMultipartUpload(request context.Context, in *s3.Comple
 	parts := make([]social.Part, len(in.MultipartUpload.Parts))
 	for i, p := range in.MultipartUpload.Parts {
 		parts[i] = social.Part{Number: int(value(p.PartNumber)), ETag: strings.Trim(value(p.ETag), `"`)}
+		parts[i].Checksum.Algorithm, parts[i].Checksum.Value = given(p)
+	}
+	may, err := writeCondition(request)
+	if err != nil {
+		return out, "", err
 	}
 	sum := func(kind string, parts []social.Part) (social.Checksum, error) {
+		var size int64
+		for _, p := range parts {
+			size += p.Size
+		}
+		if in.MpuObjectSize != nil && *in.MpuObjectSize != size {
+			return social.Checksum{}, s3err.GetIncorrectMpObjectSizeErr(*in.MpuObjectSize, size)
+		}
+		if asked := string(in.ChecksumType); asked != "" && kind != "" && asked != kind {
+			return social.Checksum{}, invalid("x-amz-checksum-type must be %s, as when the upload began.", kind)
+		}
 		c, err := together(kind, parts)
 		if err == nil {
 			err = agrees(in, c)
 		}
 		return c, err
 	}
-	o, err := g.cfg.Objects.Complete(store.WithRequest(g.ctx, &store.Request{}), b, *in.Key, *in.UploadId, parts, sum, condition(in.IfMatch, in.IfNoneMatch))
+	o, err := g.cfg.Objects.Complete(store.WithRequest(g.ctx, &store.Request{}), b, *in.Key, *in.UploadId, parts, sum, may)
 	if err != nil {
 		return out, "", g.answer(err, *in.Bucket, *in.UploadId)
 	}
@@ -140,13 +151,20 @@ func (g *Gateway) CompleteMultipartUpload(request context.Context, in *s3.Comple
 
 // AbortMultipartUpload implements backend.Backend.
 func (g *Gateway) AbortMultipartUpload(request context.Context, in *s3.AbortMultipartUploadInput) error {
-	b, err := g.bucket(request, *in.Bucket)
+	b, u, err := g.upload(request, *in.Bucket, *in.Key, *in.UploadId)
 	if err != nil {
 		return err
 	}
+	initiated, err := parseDate(ifInitiated, requested(request, ifInitiated))
+	if err != nil {
+		return err
+	}
+	if !initiated.IsZero() && initiated.Unix() != u.Object.Modified.Unix() {
+		return s3err.GetPreconditionFailedErr(s3err.ConditionIfMatchInitiatedTime)
+	}
 	ctx, cancel := g.begin()
 	defer cancel()
-	return g.answer(g.cfg.Objects.Abort(ctx, b, *in.Key, *in.UploadId), *in.Bucket, *in.UploadId)
+	return g.answer(g.cfg.Objects.Abort(ctx, b, u), *in.Bucket, *in.UploadId)
 }
 
 // ListParts implements backend.Backend.

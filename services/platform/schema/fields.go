@@ -124,10 +124,16 @@ const (
 	FieldBucketPolicy uint8 = 1
 	FieldBucketCORS   uint8 = 2
 	FieldBucketTags   uint8 = 3
+	FieldBucketPublic uint8 = 4
+	FieldBucketNoACLs uint8 = 5
 )
 
-// FieldObjectTags replaces the tags in the value of an object row.
-const FieldObjectTags uint8 = 1
+// The fields of an object's row. An upload's row may have FieldObjectPublic too.
+const (
+	FieldObjectTags     uint8 = 1 // replaces the tags in the row's value
+	FieldObjectPublic   uint8 = 2
+	FieldObjectPartSums uint8 = 3
+)
 
 // The fields of a job row.
 const (
@@ -183,8 +189,9 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyFile: {
 		FieldContent: "content", FieldKept: "kept", FieldDue: "due to go", FieldHeld: "held for", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by",
 	},
-	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags"},
-	FamilyObject:   {FieldObjectTags: "tags"},
+	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},
+	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},
+	FamilyUpload:   {FieldObjectPublic: "public"},
 	FamilyQueue:    {FieldPaused: "paused"},
 	FamilyJob:      {FieldJobStatus: "status", FieldResult: "result", FieldJobErrors: "errors", FieldJobOrigin: "origin"},
 	FamilyJobPlace: {FieldUntil: "leased until"},

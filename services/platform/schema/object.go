@@ -110,6 +110,17 @@ func encodeObject(o social.Object) []byte {
 	})
 }
 
+// ObjectFields returns the fields that are put together with the row of an object or an upload.
+func ObjectFields(o social.Object) (fields []store.FieldValue) {
+	if o.Public {
+		fields = append(fields, Flag(FieldObjectPublic, true))
+	}
+	if len(o.PartSums) > 0 {
+		fields = append(fields, Text(FieldObjectPartSums, strings.Join(o.PartSums, " ")))
+	}
+	return fields
+}
+
 // DecodeObject reads the row of an object.
 func DecodeObject(key string, row crdt.Row) (social.Object, error) {
 	value, err := birthValue(row)
@@ -120,7 +131,10 @@ func DecodeObject(key string, row crdt.Row) (social.Object, error) {
 	if err != nil {
 		return o, fmt.Errorf("object %.100q: %w", key, err)
 	}
-	o.Key = key
+	o.Key, o.Public = key, IsSet(row, FieldObjectPublic)
+	if f, ok := row.Field(FieldObjectPartSums); ok {
+		o.PartSums = strings.Fields(string(f.Value))
+	}
 	if f, ok := row.Field(FieldObjectTags); ok {
 		o.Tags = nil // decoding would add to them
 		if err := decoding.Unmarshal(f.Value, &o.Tags); err != nil {
@@ -157,6 +171,7 @@ func DecodeUpload(id string, row crdt.Row) (social.Upload, error) {
 	if err != nil {
 		return social.Upload{}, fmt.Errorf("upload %s: %w", id, err)
 	}
+	o.Public = IsSet(row, FieldObjectPublic)
 	return social.Upload{ID: id, Object: o}, nil
 }
 
@@ -212,7 +227,7 @@ func DecodeAccessKey(id string, row crdt.Row) (social.AccessKey, error) {
 
 // DecodeBucket reads the row of a bucket.
 func DecodeBucket(owner, name string, row crdt.Row) (social.Bucket, error) {
-	b := social.Bucket{Owner: owner, Name: name}
+	b := social.Bucket{Owner: owner, Name: name, Public: IsSet(row, FieldBucketPublic), NoACLs: IsSet(row, FieldBucketNoACLs)}
 	if first, ok := row.First(); ok {
 		b.CreatedAt = first.Time.Time().UTC()
 	}

@@ -59,7 +59,7 @@ func (w *world) copyObject(a Act) {
 
 func (w *world) deleteObject(a Act) {
 	w.place(a, func(context.Context, *node.Node, *placing) error { return nil }, func(ctx context.Context, n *node.Node, p placing) error {
-		return n.Objects().Delete(ctx, bucket, p.key)
+		return n.Objects().Delete(ctx, bucket, &objects.Deletion{Key: p.key})
 	})
 }
 

@@ -1,28 +1,9 @@
-# What applications do with boto3. The environment has the keys of two accounts.
+# What applications do with boto3.
 import io, os, socket, urllib.error, urllib.parse, urllib.request
 
 import boto3
-from botocore import UNSIGNED
-from botocore.config import Config
-from botocore.exceptions import ClientError
 
-
-def client(**more):
-    return boto3.client('s3', config=Config(retries={'max_attempts': 1}, **more))
-
-
-s3 = client()
-other = boto3.client('s3', aws_access_key_id=os.environ['OTHER_ACCESS_KEY_ID'], aws_secret_access_key=os.environ['OTHER_SECRET_ACCESS_KEY'])
-stranger = client(signature_version=UNSIGNED)
-
-
-def refused(code, call, *args, **kwargs):
-    try:
-        call(*args, **kwargs)
-    except ClientError as e:
-        assert e.response['Error']['Code'] == code, (code, e)
-        return e.response['ResponseMetadata']
-    raise AssertionError(f'not refused with {code}')
+from clients import client, other, refused, s3, stranger
 
 
 def read(**kwargs):
@@ -66,6 +47,7 @@ for version in ('list_objects', 'list_objects_v2', 'list_object_versions'):
     pages = list(s3.get_paginator(version).paginate(Bucket='my-bucket', Prefix='list/', Delimiter='/', PaginationConfig={'PageSize': 2}))
     assert sum((names(p, 'CommonPrefixes', 'Prefix') for p in pages), []) == [f'list/{i}/' for i in range(5)], version
 assert names(s3.list_objects_v2(Bucket='my-bucket', Prefix='list/', StartAfter='list/4/23')) == ['list/4/24']
+assert names(s3.list_objects(Bucket='my-bucket', Delimiter='/', Marker='a/'))[0] == 'example.txt'
 assert {v['VersionId'] for v in s3.list_object_versions(Bucket='my-bucket')['Versions']} == {'null'}
 
 # Ranges and conditions.
@@ -107,6 +89,11 @@ for more in ({}, {'ChecksumAlgorithm': 'CRC32'}, {'ChecksumAlgorithm': 'SHA256'}
     assert done['ETag'].endswith('-2"') and read(Key='parts') == big + b'end'
     assert s3.complete_multipart_upload(MultipartUpload={'Parts': parts}, **at)['ETag'] == done['ETag'], 'a repetition'
     assert read(Key='parts', PartNumber=2) == b'end'
+    first, last = (s3.get_object_attributes(Bucket='my-bucket', Key='parts', ObjectAttributes=['ObjectParts'], MaxParts=1, PartNumberMarker=n)['ObjectParts'] for n in (0, 1))
+    assert (first['TotalPartsCount'], first['IsTruncated'], first['NextPartNumberMarker'], last['IsTruncated']) == (2, True, 1, False), first
+    assert [(p['PartNumber'], p['Size']) for p in first['Parts'] + last['Parts']] == [(1, len(big)), (2, 3)]
+    assert last['Parts'][0].get('ChecksumSHA256') == parts[1].get('ChecksumSHA256')
+assert 'ObjectParts' not in s3.get_object_attributes(Bucket='my-bucket', Key='one', ObjectAttributes=['ObjectParts', 'ETag'])
 upload = s3.create_multipart_upload(Bucket='my-bucket', Key='copied')['UploadId']
 at = dict(Bucket='my-bucket', Key='copied', UploadId=upload)
 copied = s3.upload_part_copy(PartNumber=1, CopySource='my-bucket/parts', CopySourceRange='bytes=10-19', **at)['CopyPartResult']['ETag']
@@ -158,7 +145,6 @@ refused('AccessDenied', stranger.get_object, Bucket='my-bucket', Key='one')
 refused('AccessDenied', other.put_object, Bucket='my-bucket', Key='one', Body=b'')
 other.create_bucket(Bucket='others')
 refused('AccessDenied', other.copy_object, Bucket='others', Key='one', CopySource='my-bucket/one')
-refused('AccessControlListNotSupported', s3.put_object, Bucket='my-bucket', Key='one', Body=b'', ACL='public-read')
 policy = '{"Version":"2012-10-17","Statement":[{"Effect":"%s","Principal":"*","Action":"s3:%s","Resource":["arn:aws:s3:::my-bucket/*"]}]}'
 s3.put_bucket_policy(Bucket='my-bucket', Policy=policy % ('Allow', 'GetObject'))
 assert stranger.get_object(Bucket='my-bucket', Key='one')['Body'].read() == b'1'
@@ -167,13 +153,6 @@ refused('AccessDenied', stranger.list_objects_v2, Bucket='my-bucket')
 refused('AccessDenied', stranger.put_object, Bucket='my-bucket', Key='one', Body=b'')
 s3.put_bucket_policy(Bucket='my-bucket', Policy=policy % ('Deny', '*'))
 refused('AccessDenied', stranger.get_object, Bucket='my-bucket', Key='one')
-
-# What is not offered says so.
-refused('NotImplemented', s3.put_bucket_versioning, Bucket='my-bucket', VersioningConfiguration={'Status': 'Enabled'})
-refused('NotImplemented', s3.get_bucket_lifecycle_configuration, Bucket='my-bucket')
-refused('NotImplemented', s3.put_object_legal_hold, Bucket='my-bucket', Key='one', LegalHold={'Status': 'ON'})
-refused('NotImplemented', s3.get_bucket_website, Bucket='my-bucket')
-refused('NotImplemented', s3.create_bucket, Bucket='locked', ObjectLockEnabledForBucket=True)
 
 # Tools clean up by versions.
 refused('BucketNotEmpty', s3.delete_bucket, Bucket='my-bucket')

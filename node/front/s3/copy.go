@@ -1,0 +1,114 @@
+package s3
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
+
+	"grapevine/services/objects"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// source returns the object that a request copies and its bucket, if they meet the request's conditions.
+func (g *Gateway) source(request context.Context, copySource string) (social.Bucket, social.Object, error) {
+	name, key, version, err := backend.ParseCopySource(copySource)
+	if err != nil {
+		return social.Bucket{}, social.Object{}, err
+	}
+	b, o, err := g.object(request, name, key, version)
+	if err != nil {
+		return b, o, err
+	}
+	if owner := requested(request, "x-amz-source-expected-bucket-owner"); owner != "" && owner != b.Owner {
+		return b, o, s3err.GetAPIError(s3err.ErrAccessDenied)
+	}
+	c, err := conditionsOf(request, ofSource)
+	if err == nil {
+		_, err = c.check(o)
+	}
+	return b, o, err
+}
+
+// copyAttempts bounds how often a copy begins again because its source was replaced.
+const copyAttempts = 20
+
+// CopyObject implements backend.Backend.
+func (g *Gateway) CopyObject(request context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
+	for range copyAttempts {
+		o, err := g.copy(request, in)
+		if errors.Is(err, objects.ErrNoObject) {
+			continue
+		}
+		if err != nil {
+			return s3response.CopyObjectOutput{}, g.answer(err, *in.Bucket, "")
+		}
+		result := &s3response.CopyObjectResult{ETag: quoted(o.ETag), LastModified: &o.Modified}
+		show(result, o.Checksum)
+		return s3response.CopyObjectOutput{CopyObjectResult: result}, nil
+	}
+	return s3response.CopyObjectOutput{}, s3err.GetAPIError(s3err.ErrSlowDown)
+}
+
+// copy returns objects.ErrNoObject if the source is replaced meanwhile.
+func (g *Gateway) copy(request context.Context, in s3response.CopyObjectInput) (o social.Object, _ error) {
+	from, original, err := g.source(request, *in.CopySource)
+	if err != nil {
+		return o, err
+	}
+	b, err := g.bucket(request, *in.Bucket)
+	if err != nil {
+		return o, err
+	}
+	c, err := conditionsOf(request, "")
+	if err != nil {
+		return o, err
+	}
+	itself := from.Owner == b.Owner && from.Name == b.Name && original.Key == *in.Key
+	o = social.Object{Key: *in.Key, Public: asksPublic(request), Headers: original.Headers, Metadata: original.Metadata, Tags: original.Tags}
+	if in.MetadataDirective == types.MetadataDirectiveReplace {
+		o.Metadata, o.Headers = in.Metadata, headers(map[string]*string{
+			contentType: in.ContentType, contentEncoding: in.ContentEncoding, contentDisposition: in.ContentDisposition,
+			contentLanguage: in.ContentLanguage, cacheControl: in.CacheControl, expires: in.Expires, redirect: in.WebsiteRedirectLocation,
+		})
+	} else if itself {
+		return o, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
+	}
+	if in.TaggingDirective == types.TaggingDirectiveReplace {
+		if o.Tags, err = backend.ParseObjectTags(value(in.Tagging)); err != nil {
+			return o, err
+		}
+	}
+	ctx := store.WithRequest(g.ctx, &store.Request{})
+	if algorithm := string(in.ChecksumAlgorithm); algorithm != "" && algorithm != original.Checksum.Algorithm {
+		if o.Checksum, err = g.checksumOf(ctx, original, algorithm); err != nil {
+			return o, err
+		}
+	}
+	return g.cfg.Objects.Copy(ctx, original, b, o, func(present *social.Object) error {
+		if itself && (present == nil || present.File != original.File) {
+			return objects.ErrNoObject // or a change of metadata would bring back the former content
+		}
+		return c.checkWrite(present)
+	})
+}
+
+// checksumOf reads an object to compute another kind of checksum.
+func (g *Gateway) checksumOf(ctx context.Context, o social.Object, algorithm string) (social.Checksum, error) {
+	r, err := g.cfg.Objects.Open(ctx, o)
+	if err != nil {
+		return social.Checksum{}, err
+	}
+	defer r.Close()
+	body, sum, err := summed(r, struct{}{}, algorithm)
+	if err != nil {
+		return social.Checksum{}, err
+	}
+	_, err = io.Copy(io.Discard, body)
+	return sum(), err
+}

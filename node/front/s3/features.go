@@ -1,0 +1,110 @@
+package s3
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/s3err"
+)
+
+// feature is a feature of S3 that is not offered. Requests for it are refused: to ignore them
+// would leave data less protected than its owner believes. DESIGN.md lists the names.
+type feature struct {
+	name    string
+	parts   string // words in queries, as in route.part
+	headers string // prefixes of the names of headers
+}
+
+var missing = []feature{
+	{"versioning", "versioning", "x-amz-mfa"},
+	{"Object Lock", "object-lock legal-hold retention", "x-amz-object-lock- x-amz-bucket-object-lock-"},
+	{"server-side encryption", "encryption", "x-amz-server-side-encryption x-amz-copy-source-server-side-encryption"},
+	{"ACL grants", "", "x-amz-grant-"},
+	{"ownership controls", "ownershipControls", ""},
+	{"public access blocks", "publicAccessBlock", ""},
+	{"attribute-based access control", "abac", ""},
+	{"lifecycle rules", "lifecycle", ""},
+	{"replication rules", "replication", ""},
+	{"websites", "website", ""},
+	{"event notifications", "notification", ""},
+	{"access logging", "logging", ""},
+	{"storage tiers", "intelligent-tiering restore", ""},
+	{"inventories, metrics and analytics", "inventory metrics analytics", ""},
+	{"metadata tables", "metadataConfiguration metadataTable metadataInventoryTable metadataJournalTable", ""},
+	{"transfer acceleration", "accelerate", ""},
+	{"requester pays", "requestPayment", ""},
+	{"S3 Select", "select", ""},
+	{"torrents", "torrent", ""},
+	{"appending", "", "x-amz-write-offset-bytes"},
+	{"renaming", "renameObject", "x-amz-rename-source"},
+	{"sessions of directory buckets", "session", ""},
+}
+
+// declined are the values by which a header says that its feature is not wanted.
+var declined = []string{"x-amz-object-lock-legal-hold: off", "x-amz-bucket-object-lock-enabled: false", "x-amz-server-side-encryption-bucket-key-enabled: false"}
+
+// notOffered is the refusal of a feature, and of what in the request asks for it.
+func notOffered(feature, by string) error {
+	return s3err.APIError{
+		Code: "NotImplemented", HTTPStatusCode: fiber.StatusNotImplemented,
+		Description: fmt.Sprintf("Grapevine does not offer %s, which %s asks for. Nothing was changed.", feature, by),
+	}
+}
+
+// missingPart returns the refusal of a request about a part of a thing, if that belongs to a
+// feature that is not offered.
+func missingPart(part string) error {
+	for _, f := range missing {
+		if slices.Contains(strings.Fields(f.parts), part) {
+			return notOffered(f.name, "?"+part)
+		}
+	}
+	return nil
+}
+
+// onlyOffered refuses a request with a header that asks for a missing feature, or sets a condition
+// that its route does not check.
+func onlyOffered(r route) fiber.Handler {
+	return func(ctx fiber.Ctx) error {
+		for key, value := range ctx.Request().Header.All() {
+			name := strings.ToLower(string(key))
+			if isCondition(name) && !slices.Contains(checks[r.name], name) {
+				return notOffered("this condition on "+strings.TrimPrefix(r.name, "s3_"), name)
+			}
+			if !strings.HasPrefix(name, "x-amz-") || slices.Contains(declined, name+": "+strings.ToLower(string(value))) {
+				continue
+			}
+			for _, f := range missing {
+				for prefix := range strings.FieldsSeq(f.headers) {
+					if strings.HasPrefix(name, prefix) {
+						return notOffered(f.name, name)
+					}
+				}
+			}
+		}
+		return nil
+	}
+}
+
+// isOption reports whether a query parameter or a form field, in lower case, stands for the header
+// of its name.
+func isOption(name string) bool {
+	return strings.HasPrefix(name, "x-amz-") || isCondition(name) || name == "content-md5"
+}
+
+// queryAsHeaders makes headers of the options in a query, where SDKs put them in presigned URLs.
+// It follows the check of the signature.
+func queryAsHeaders(ctx fiber.Ctx) error {
+	for key, value := range ctx.Request().URI().QueryArgs().All() {
+		name := strings.ToLower(string(key))
+		if name == "x-amz-sdk-checksum-algorithm" || name == "x-amz-checksum-crc32" && string(value) == "AAAAAA==" {
+			continue // the SDK for JavaScript adds the checksum of no content to URLs that are for any
+		}
+		if isOption(name) {
+			ctx.Request().Header.Set(name, string(value))
+		}
+	}
+	return nil
+}
