@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -151,7 +152,8 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 	}
 	reads := b.over("reads of a file of 1 MiB", b.addrs(), func(client, _ int) []byte { return render("GET", paths[client], "", nil) }, nil)
 	writes := b.writes("writes of a file of 1 MiB, on two disks", nodes, fileSize)
-	all, toReads, toWrites := []*series{reads, writes}, []*series(nil), []*series(nil)
+	floor := b.syncedCopies()
+	all, toReads, toWrites := []*series{reads, writes, floor}, []*series(nil), []*series{floor}
 	if b.Peers {
 		nginx, err := peers.StartNginx(ctx, contents)
 		if err != nil {
@@ -170,8 +172,8 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 		static := b.over("nginx", []string{nginx.Addr}, func(client, _ int) []byte { return render("GET", "/"+strconv.Itoa(client), "", nil) }, nil)
 		disk := b.writes("versitygw, posix on one disk, nothing synced", posix, fileSize)
 		static.beside, static.goal, disk.beside, disk.goal = "peer", goalFileReads, "peer", goalFileWrites
-		toReads, toWrites = []*series{static}, []*series{disk}
-		all = []*series{reads, static, writes, disk}
+		toReads, toWrites = []*series{static}, []*series{floor, disk}
+		all = []*series{reads, static, writes, floor, disk}
 	}
 	if err := b.interleave(ctx, all...); err != nil {
 		return err
@@ -179,6 +181,32 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 	b.report.rates(reads, toReads...)
 	b.report.rates(writes, toWrites...)
 	return nil
+}
+
+// syncedCopies returns the series of what no cluster on this disk can beat: each file is written to
+// three plain files, which are synced.
+func (b *bench) syncedCopies() *series {
+	return &series{name: "three plain synced copies", beside: "floor", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+		dir, err := os.MkdirTemp(b.Dir, "copies-")
+		if err != nil {
+			return loadgen.Outcome{}, err
+		}
+		content := newParcel(fileSize)[headRoom:]
+		o, err := loadgen.Loop(ctx, b.Clients, d, func(context.Context, int, int) error {
+			for range 3 {
+				f, err := os.CreateTemp(dir, "")
+				if err != nil {
+					return err
+				}
+				_, err = f.Write(content)
+				if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		return o, errors.Join(err, os.RemoveAll(dir))
+	}}
 }
 
 // large measures how much more memory the nodes take while a large file goes up, and down.
