@@ -24,7 +24,7 @@ func (a *api) takeoutRoutes() {
 	a.stream(account, a.exportAccount, huma.Operation{
 		OperationID: "export-user", Method: http.MethodGet, Path: "/v1/users/{user}/export", Tags: tags,
 		Summary:     "Export your account",
-		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a part of a picture, video or sound, before what shows it), profile, post, edit, like, following, follower, friend (also requested), block, mute, list, list-member, end (last). A file without an end line is incomplete.",
+		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a part of a picture, video or sound, before what shows it), profile, post, edit, like, bookmark, pin, vote, following, follower, friend (also requested), block, mute, list, list-member, end (last). A file without an end line is incomplete. It has no notifications, messages in channels, settings for logging in, webhooks, jobs or buckets.",
 		Parameters:  []*huma.Param{userParam()},
 		Responses:   exportReplies(),
 		Errors:      []int{http.StatusForbidden},
@@ -33,8 +33,8 @@ func (a *api) takeoutRoutes() {
 	a.stream(account, a.importAccount, takesImport(huma.Operation{
 		OperationID: "import-user", Method: http.MethodPost, Path: "/v1/users/{user}/import", Tags: tags,
 		Summary: "Import an exported account, or a list of accounts, into yours",
-		Description: "Adds the profile, posts with their files, likes, follows, friends, blocks, mutes and lists; the username stays. Posts keep their original time, are marked with imported_at, and mention nobody; direct posts are visible only to you. " +
-			"Other accounts are recognised by id or name; friends receive a request. Likes are restored for posts that exist here. Repeating an import adds nothing. At most 2 GiB: split a larger file, and repeat its first line in each part.\n\n" +
+		Description: "Adds the profile, posts with their files, polls and quotes, likes, bookmarks, pins, votes, follows, friends, blocks, mutes and lists; the username, role and standing stay. Posts keep their original time, are marked with imported_at, and mention nobody; direct posts are visible only to you. " +
+			"Other accounts are recognised by id or name; friends receive a request. Likes are restored for posts that exist here, and votes for polls that are open. `skipped` also names posts that came without the votes of their polls, or without the post that they answer or quote. Repeating an import adds nothing. At most 2 GiB: split a larger file, and repeat its first line in each part.\n\n" +
 			"A list of accounts is CSV, such as Mastodon exports for follows, mutes, blocks and lists. Who has the same name here is followed, muted, blocked or put on the list; `skipped` names the others. A list without a header needs `type`. Files may be saved by spreadsheets and editors, with any separator and in UTF-8 or UTF-16.",
 		Responses: map[string]*huma.Response{"200": {
 			Description: "What was imported and what was skipped.", Content: map[string]*huma.MediaType{"application/json": {Schema: imported}},

@@ -3,6 +3,7 @@ package posts
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"grapevine/crdt"
@@ -40,6 +41,13 @@ func (s *Service) Archive(ctx context.Context, author, after string, limit int) 
 		if err != nil {
 			return nil, "", err
 		}
+		if p.Poll != nil {
+			r, err := s.result(ctx, p.ID)
+			if err != nil {
+				return nil, "", err
+			}
+			p.Poll = r.Fill(*p.Poll, s.now())
+		}
 		posts = append(posts, p)
 		called = mentioned(called, p.Post)
 	}
@@ -74,15 +82,15 @@ const importBytes = store.MaxWrite / 4
 // clockSlack is how far the time of an archived post may lie ahead of this node's clock.
 const clockSlack = time.Minute
 
-// Import creates copies of up to MaxImport archived posts for who. For each post it
-// returns the reason for skipping it, or "".
+// Import creates copies of up to MaxImport archived posts for who. It returns a result
+// for each.
 //
 // The id of a copy is derived from the account and the archived id, so that importing
 // twice has no further effect, and the copy keeps its archived time; ImportedAt marks it
 // as imported. An import notifies nobody: copies mention nobody, and only the author sees
-// a direct one. A copy remains a reply if the post that it replies to was imported too or
-// is visible here. Its media are uploads of who.
-func (s *Service) Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) (skipped []string, err error) {
+// a direct one. A copy remains a reply, or a quote, if the other post was imported too or is
+// visible here. Its media are uploads of who, and its poll has no votes.
+func (s *Service) Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error) {
 	im := s.importing(who, len(posts))
 	for i, p := range posts {
 		im.skipped[i] = im.refusal(p)
@@ -90,11 +98,54 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 	if err := im.passOverPresent(ctx, posts); err != nil {
 		return nil, err
 	}
-	answers, err := im.answers(ctx, posts)
+	here, err := im.referred(ctx, posts)
 	if err != nil {
 		return nil, err
 	}
-	return im.skipped, im.write(ctx, posts, answers)
+	copies := make([]social.ArchivedPost, len(posts))
+	for i, p := range posts {
+		p.ReplyTo, p.Quote = here[p.ReplyTo].ID, here[p.Quote].ID
+		if here[posts[i].Quote].Visibility != social.Public {
+			p.Quote = ""
+		}
+		copies[i] = p
+	}
+	if err := im.write(ctx, copies); err != nil {
+		return nil, err
+	}
+	results := make([]social.PostImport, len(posts))
+	for i, p := range posts {
+		if results[i].Skipped = im.skipped[i]; im.skipped[i] == "" {
+			results[i].Lost = lost(p.Post, copies[i].Post)
+		}
+	}
+	return results, nil
+}
+
+// lost returns what the copy of an archived post lacks.
+func lost(archived, made social.Post) (all []social.Skip) {
+	if archived.ReplyTo != "" && made.ReplyTo == "" {
+		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it answers is not here"})
+	}
+	if archived.Quote != "" && made.Quote == "" {
+		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes is not here, or not public"})
+	}
+	if archived.Poll != nil && archived.Poll.Voters > 0 {
+		all = append(all, social.Skip{Type: "poll-votes", Reason: social.SkipNotImportable, Detail: "the poll was imported without its votes, which belong to the voters"})
+	}
+	return all
+}
+
+// question returns a poll without its votes, nil for none.
+func question(p *social.Poll) *social.NewPoll {
+	if p == nil {
+		return nil
+	}
+	n := &social.NewPoll{Multiple: p.Multiple, EndsAt: p.EndsAt}
+	for _, o := range p.Options {
+		n.Options = append(n.Options, o.Text)
+	}
+	return n
 }
 
 func (s *Service) importing(who social.Identity, n int) *importing {
@@ -178,7 +229,7 @@ func (im *importing) refusal(p social.ArchivedPost) string {
 		return social.SkipNotImportable
 	case !isID, validate(social.NewPost{Text: first, Visibility: p.Visibility, Media: mediaIDs(p), ContentWarning: p.ContentWarning}) != nil:
 		return social.SkipInvalid
-	case p.EditedAt != nil && !im.editedThen(p.ID, *p.EditedAt):
+	case p.EditedAt != nil && !im.editedThen(p.ID, *p.EditedAt), validatePoll(question(p.Poll), time.Time{}) != nil:
 		return social.SkipInvalid
 	case social.TimeOf(p.ID).After(im.now().Add(clockSlack)):
 		return social.SkipFuture
@@ -228,50 +279,47 @@ func (im *importing) passOverPresent(ctx context.Context, posts []social.Archive
 	return nil
 }
 
-// answers returns for each post the id that its copy replies to: the imported copy of the
-// archived parent, or else the parent itself if it exists and is visible.
-func (im *importing) answers(ctx context.Context, posts []social.ArchivedPost) ([]string, error) {
-	answers := make([]string, len(posts))
+// referred returns, by their archived ids, what stands here for the posts that posts answer or
+// quote: the imported copy, or else the post itself if it is visible.
+func (im *importing) referred(ctx context.Context, posts []social.ArchivedPost) (map[string]social.Post, error) {
 	var asked []string
 	for i, p := range posts {
-		if _, isID := social.SlotOf(p.ReplyTo); im.skipped[i] == "" && isID {
-			asked = append(asked, im.derived(p.ReplyTo), p.ReplyTo)
+		for _, id := range []string{p.ReplyTo, p.Quote} {
+			if _, isID := social.SlotOf(id); im.skipped[i] == "" && isID {
+				asked = append(asked, id, im.derived(id))
+			}
 		}
 	}
 	views, _, err := im.visible(ctx, im.who, asked)
 	if err != nil {
 		return nil, err
 	}
-	there := map[string]bool{}
+	here := map[string]social.Post{}
 	for i, v := range views {
-		there[asked[i]] = v != nil
+		if v != nil && v.post.RepostOf == "" {
+			here[asked[i-i%2]] = v.post
+		}
 	}
 	for i, p := range posts {
-		if _, isID := social.SlotOf(p.ReplyTo); im.skipped[i] != "" || !isID {
-			continue
-		}
-		made := im.derived(p.ReplyTo)
-		switch {
-		case there[made] || im.ids[p.ReplyTo] != "":
-			answers[i] = made
-		case there[p.ReplyTo]:
-			answers[i] = p.ReplyTo
+		if im.skipped[i] == "" {
+			here[p.ID] = social.Post{ID: im.ids[p.ID], Visibility: p.Visibility}
 		}
 	}
-	return answers, nil
+	return here, nil
 }
 
 // write creates the posts that were not skipped.
-func (im *importing) write(ctx context.Context, posts []social.ArchivedPost, answers []string) error {
+func (im *importing) write(ctx context.Context, posts []social.ArchivedPost) error {
 	at := im.now()
 	var next batch
 	for i, p := range posts {
 		if im.skipped[i] != "" {
 			continue
 		}
+		p.Poll = question(p.Poll).Poll()
 		media, err := im.media(ctx, im.who, "", mediaIDs(p))
 		if err == nil {
-			err = im.vet(ctx, social.Post{Author: im.who.User, Text: p.Text + "\n" + p.OriginalText, ContentWarning: p.ContentWarning, Media: media, ImportedAt: &at}, false)
+			err = im.vet(ctx, social.Post{Author: im.who.User, Text: p.Text + "\n" + p.OriginalText, ContentWarning: p.ContentWarning, Media: media, Poll: p.Poll, ImportedAt: &at}, false)
 		}
 		if kind := social.KindOf(err); kind == social.Invalid {
 			im.skipped[i] = social.SkipInvalid
@@ -280,8 +328,8 @@ func (im *importing) write(ctx context.Context, posts []social.ArchivedPost, ans
 		if err != nil {
 			return err
 		}
-		ms := importation(p, im.ids[p.ID], im.who.User, answers[i], media, at)
-		if err := next.add(ctx, im.rows, len(p.Text)+len(p.OriginalText)+len(p.ContentWarning), ms...); err != nil {
+		ms := importation(p, im.ids[p.ID], im.who.User, media, at)
+		if err := next.add(ctx, im.rows, len(p.OriginalText)+len(strings.Join(p.Texts(), "")), ms...); err != nil {
 			return err
 		}
 	}
@@ -317,9 +365,9 @@ func (b *batch) flush(ctx context.Context, rows store.Rows) error {
 }
 
 // importation returns the mutations that create an author's copy of an archived post.
-func importation(p social.ArchivedPost, id, author, answers string, media []social.Media, at time.Time) []store.Mutation {
-	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: answers, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
-	first.ContentWarning, first.Sensitive = p.ContentWarning, p.Sensitive
+func importation(p social.ArchivedPost, id, author string, media []social.Media, at time.Time) []store.Mutation {
+	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
+	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {
 		first.Text = p.OriginalText
@@ -366,12 +414,48 @@ func (s *Service) ArchiveMarks(ctx context.Context, mark social.MarkKind, user, 
 // ImportMark marks a post named in an archive: the copy that Import made of it, or else
 // the post with that id. It returns NotFound if who can see neither.
 func (s *Service) ImportMark(ctx context.Context, mark social.MarkKind, who social.Identity, id string) error {
+	return s.onImported(who, id, func(id string) error { return archivedMarks[mark].act(s, ctx, who, id) })
+}
+
+// onImported acts on the copy of an archived post or, if there is none, on the post with its id.
+func (s *Service) onImported(who social.Identity, id string, act func(id string) error) error {
 	if _, isID := social.SlotOf(id); !isID {
 		return social.InvalidField("post", "must be the id of a post")
 	}
-	err := archivedMarks[mark].act(s, ctx, who, s.importing(who, 0).derived(id))
+	err := act(s.importing(who, 0).derived(id))
 	if social.KindOf(err) == social.NotFound {
-		err = archivedMarks[mark].act(s, ctx, who, id)
+		err = act(id)
 	}
 	return err
+}
+
+// ArchiveVotes is ArchiveMarks for the votes of a user.
+func (s *Service) ArchiveVotes(ctx context.Context, user, after string, limit int) (votes []social.ArchivedVote, last string, err error) {
+	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyVoted, user, after, false, limit))
+	if err != nil {
+		return nil, "", fmt.Errorf("list votes of %s: %w", user, err)
+	}
+	posts := schema.Others(entries)
+	keys := make([]store.Key, len(posts))
+	for i, post := range posts {
+		keys[i] = schema.Vote(post, user)
+	}
+	rows, err := s.rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, "", fmt.Errorf("read votes of %s: %w", user, err)
+	}
+	for i, row := range rows {
+		if row.Exists() {
+			votes = append(votes, social.ArchivedVote{Post: posts[i], Choices: schema.Choices(row)})
+		}
+	}
+	if len(posts) == limit {
+		last = posts[limit-1]
+	}
+	return votes, last, nil
+}
+
+// ImportVote is ImportMark for a vote. It fails as Vote does.
+func (s *Service) ImportVote(ctx context.Context, who social.Identity, v social.ArchivedVote) error {
+	return s.onImported(who, v.Post, func(id string) error { return s.Vote(ctx, who, id, v.Choices) })
 }

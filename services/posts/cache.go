@@ -39,7 +39,7 @@ func (s *Service) Invalidate(keys []store.Key) {
 		case schema.FamilyUser:
 			s.known.Drop(k.Sort)
 		case schema.FamilyVote:
-			if r, ok := s.results.Get(schema.First(k)); !ok || r.voters <= countSmall {
+			if r, ok := s.results.Get(schema.First(k)); !ok || r.Voters <= countSmall {
 				s.results.Drop(schema.First(k))
 			}
 		case schema.FamilyLiked, schema.FamilyReposted, schema.FamilyBookmarked:

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -61,21 +60,10 @@ func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choi
 	return s.mark(ctx, store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: ballot})
 }
 
-func choicesOf(vote crdt.Row) (choices []int) {
-	last, _ := vote.Last()
-	for _, c := range last.Value {
-		if c < social.MaxOptions {
-			choices = append(choices, int(c))
-		}
-	}
-	return choices
-}
-
 // result is the count of a poll. It is cached like the counts of a post.
 type result struct {
-	votes  [social.MaxOptions]int
-	voters int
-	at     time.Time
+	schema.Tally
+	at time.Time
 }
 
 func weighResult(string, result) uint32 { return 2 * countedBytes }
@@ -93,44 +81,31 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 		if err != nil {
 			return err
 		}
-		poll := *p.Poll
-		poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), r.voters, !s.now().Before(poll.EndsAt)
-		for n := range min(len(poll.Options), len(r.votes)) {
-			poll.Options[n].Votes = r.votes[n]
-		}
-		seen[i].poll = &poll
-		polls, votes = append(polls, &poll), append(votes, schema.Vote(p.ID, viewer.User))
+		seen[i].poll = r.Fill(*p.Poll, s.now())
+		polls, votes = append(polls, seen[i].poll), append(votes, schema.Vote(p.ID, viewer.User))
 	}
 	if len(polls) == 0 || viewer.Anonymous() {
 		return nil
 	}
 	rows, err := s.rows.GetMany(ctx, votes)
 	for i, row := range rows {
-		polls[i].Choices = choicesOf(row)
+		polls[i].Choices = schema.Choices(row)
 	}
 	return err
 }
 
 func (s *Service) result(ctx context.Context, post string) (result, error) {
 	current := s.current(ctx, schema.Post(post).Slot)
-	if r, ok := s.results.Get(post); ok && (r.voters <= countSmall && current || r.voters > countSmall && s.now().Sub(r.at) < countAge) {
+	if r, ok := s.results.Get(post); ok && (r.Voters <= countSmall && current || r.Voters > countSmall && s.now().Sub(r.at) < countAge) {
 		return r, nil
 	}
-	r, drops := result{at: s.now()}, s.results.Drops(post)
-	for after, more := "", true; more && r.voters < social.MaxCount; {
-		entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyVote, post, after, false, countSmall))
-		if err != nil {
-			return r, fmt.Errorf("count the votes of post %s: %w", post, err)
-		}
-		for _, e := range entries {
-			for _, c := range choicesOf(e.Row) {
-				r.votes[c]++
-			}
-			r.voters, after = r.voters+1, schema.Other(e.Key)
-		}
-		more = len(entries) == countSmall
+	at, drops := s.now(), s.results.Drops(post)
+	tally, err := schema.CountVotes(post, func(r store.Range) ([]store.Entry, error) { return s.rows.Scan(ctx, r) })
+	if err != nil {
+		return result{}, err
 	}
-	if r.voters > countSmall {
+	r := result{tally, at}
+	if r.Voters > countSmall {
 		s.results.Put(post, r, s.results.Drops(post)) // it expires by age, whatever came meanwhile
 	} else if current {
 		s.results.Put(post, r, drops)

@@ -15,6 +15,18 @@ type ArchivedEdit struct {
 	Text string    `json:"text"`
 }
 
+// ArchivedVote is an account's vote in the poll of a post.
+type ArchivedVote struct {
+	Post    string `json:"post"`
+	Choices []int  `json:"choices"`
+}
+
+// PostImport is the result of importing one post.
+type PostImport struct {
+	Skipped string // why the post was skipped; "" if it was imported
+	Lost    []Skip // what the copy lacks, with Type, Reason and Detail
+}
+
 // MarkKind is what an account did with a post, as the type of a line of an archive.
 type MarkKind string
 
@@ -34,6 +46,7 @@ type Imported struct {
 	Likes     int    `json:"likes" doc:"Posts now liked, including those that already were."`
 	Bookmarks int    `json:"bookmarks" doc:"Posts now bookmarked, including those that already were."`
 	Pins      int    `json:"pins" doc:"Posts now pinned, including those that already were."`
+	Votes     int    `json:"votes" doc:"Polls now voted in, including those that already were."`
 	Friends   int    `json:"friends" doc:"Accounts now friends or asked to be, including those that already were."`
 	Blocks    int    `json:"blocks" doc:"Accounts now blocked, including those that already were."`
 	Mutes     int    `json:"mutes" doc:"Accounts now muted, including those that already were."`
@@ -46,7 +59,7 @@ type Imported struct {
 
 // Skip counts the lines of an archive that were skipped for one reason.
 type Skip struct {
-	Type   string `json:"type" doc:"The type of the skipped lines."`
+	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote or poll-votes for posts that were imported without that."`
 	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,repeated,unknown,yourself"`
 	Count  int    `json:"count"`
 	Line   int    `json:"line" doc:"The first of these lines, counted from 1."`

@@ -58,6 +58,9 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 			return err
 		}
 	}
+	if err := s.exportVotes(ctx, out, who); err != nil {
+		return err
+	}
 	if err := s.exportRelations(ctx, out, who); err != nil {
 		return err
 	}
@@ -121,20 +124,17 @@ func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Ident
 }
 
 func (s *Service) exportMarks(ctx context.Context, out *writer, mark social.MarkKind, who social.Identity) error {
-	for after := ""; ; {
-		posts, last, err := s.posts.ArchiveMarks(ctx, mark, who.User, after, batch)
-		if err != nil {
-			return err
-		}
-		for _, id := range posts {
-			if err := out.line(markLine{mark, id}); err != nil {
-				return err
-			}
-		}
-		if after = last; after == "" {
-			return nil
-		}
-	}
+	return exportPages(ctx, out, func(ctx context.Context, cut social.Cut) (page social.Page[string], err error) {
+		page.Items, page.Next, err = s.posts.ArchiveMarks(ctx, mark, who.User, cut.Cursor, cut.Limit)
+		return page, err
+	}, func(post string) any { return markLine{mark, post} })
+}
+
+func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Identity) error {
+	return exportPages(ctx, out, func(ctx context.Context, cut social.Cut) (page social.Page[social.ArchivedVote], err error) {
+		page.Items, page.Next, err = s.posts.ArchiveVotes(ctx, who.User, cut.Cursor, cut.Limit)
+		return page, err
+	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v} })
 }
 
 // exportRelations writes the account's relations to others.

@@ -195,6 +195,8 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 		if wait(im, &im.waitingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
 			return im.flushMarks(ctx)
 		}
+	case typeVote:
+		return im.vote(ctx, b)
 	case typeFollowing, typeFriend, typeBlock, typeMute:
 		return im.relate(ctx, l.Type, b)
 	case typeList:
@@ -284,9 +286,36 @@ func (im *importing) flush(ctx context.Context) error {
 }
 
 func (im *importing) flushPosts(ctx context.Context) error {
-	skipped, err := im.posts.Import(ctx, im.who, im.waitingPosts.items)
+	results, err := im.posts.Import(ctx, im.who, im.waitingPosts.items)
+	skipped := make([]string, len(results))
+	for i, r := range results {
+		skipped[i] = r.Skipped
+		for _, part := range r.Lost {
+			im.skip(part.Type, part.Reason, part.Detail, im.waitingPosts.lines[i])
+		}
+	}
 	settle(im, &im.waitingPosts, typePost, skipped, &im.done.Posts)
 	return err
+}
+
+// vote imports a vote after the posts, one of which may have its poll.
+func (im *importing) vote(ctx context.Context, b []byte) error {
+	var l voteLine
+	if err := json.Unmarshal(b, &l); err != nil {
+		im.skip(typeVote, social.SkipMalformed, "", im.line)
+		return nil
+	}
+	if err := im.flushPosts(ctx); err != nil {
+		return err
+	}
+	err := im.posts.ImportVote(ctx, im.who, l.ArchivedVote)
+	reason, failed := refused(err, social.SkipNoSuchPost)
+	if reason != "" {
+		im.skip(typeVote, reason, err.Error(), im.line)
+	} else if err == nil {
+		im.done.Votes++
+	}
+	return failed
 }
 
 // flushEdits imports edits after the posts that they belong to.

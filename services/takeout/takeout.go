@@ -1,5 +1,5 @@
 // Package takeout exports an account to a file for its owner, and imports such a file:
-// profile, posts with their files, likes, bookmarks, pins, relations to other accounts, and lists,
+// profile, posts with their files, likes, bookmarks, pins, votes, relations to other accounts, and lists,
 // with one JSON object per line.
 //
 // The first line identifies the file, and the last one shows that it is complete. An
@@ -30,10 +30,12 @@ type Users interface {
 type Posts interface {
 	Archive(ctx context.Context, author, after string, limit int) (posts []social.ArchivedPost, last string, err error)
 	History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error)
-	Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) (skipped []string, err error)
+	Import(ctx context.Context, who social.Identity, posts []social.ArchivedPost) ([]social.PostImport, error)
 	ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error)
 	ArchiveMarks(ctx context.Context, mark social.MarkKind, user, after string, limit int) (posts []string, last string, err error)
 	ImportMark(ctx context.Context, mark social.MarkKind, who social.Identity, id string) error
+	ArchiveVotes(ctx context.Context, user, after string, limit int) (votes []social.ArchivedVote, last string, err error)
+	ImportVote(ctx context.Context, who social.Identity, vote social.ArchivedVote) error
 }
 
 // Graph is what the service needs of services/graph.
@@ -88,6 +90,7 @@ const (
 	typeProfile   = "profile"
 	typePost      = "post"
 	typeEdit      = "edit" // after its post, latest first
+	typeVote      = "vote"
 	typeFollowing = "following"
 	typeFollower  = "follower"
 	typeFriend    = "friend" // or an account that was asked to be one
@@ -147,6 +150,10 @@ type (
 	markLine struct {
 		Type social.MarkKind `json:"type"`
 		Post string          `json:"post"`
+	}
+	voteLine struct {
+		Type string `json:"type"`
+		social.ArchivedVote
 	}
 	listLine struct {
 		Type string `json:"type"`

@@ -1,0 +1,58 @@
+package schema
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Choices reads the row of a vote: places in the poll's options, from 0.
+func Choices(vote crdt.Row) (choices []int) {
+	last, _ := vote.Last()
+	for _, c := range last.Value {
+		if c < social.MaxOptions {
+			choices = append(choices, int(c))
+		}
+	}
+	return choices
+}
+
+// Tally is the count of a poll.
+type Tally struct {
+	Votes  [social.MaxOptions]int
+	Voters int
+}
+
+// votesAtOnce bounds the rows of one scan.
+const votesAtOnce = 1000
+
+// CountVotes counts the votes of up to social.MaxCount voters in the poll of a post.
+func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t Tally, _ error) {
+	for after, more := "", true; more && t.Voters < social.MaxCount; {
+		entries, err := scan(Of(FamilyVote, post, after, false, votesAtOnce))
+		if err != nil {
+			return t, fmt.Errorf("count the votes of post %s: %w", post, err)
+		}
+		for _, e := range entries {
+			for _, c := range Choices(e.Row) {
+				t.Votes[c]++
+			}
+			t.Voters, after = t.Voters+1, Other(e.Key)
+		}
+		more = len(entries) == votesAtOnce
+	}
+	return t, nil
+}
+
+// Fill returns a copy of a poll with this count, as it stands at a time.
+func (t Tally) Fill(poll social.Poll, now time.Time) *social.Poll {
+	poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), t.Voters, !now.Before(poll.EndsAt)
+	for n := range min(len(poll.Options), len(t.Votes)) {
+		poll.Options[n].Votes = t.Votes[n]
+	}
+	return &poll
+}
