@@ -32,7 +32,8 @@ table, with a file for each partition. The tables are those of grapevine replica
 
 Each partition is taken as it was at one moment, so everything of an account is in accord. If the
 export is interrupted, run the same command again: it goes on with the partitions that are missing.
-With --since, what was deleted is not in the files. Passwords and tokens never are.`
+With --since, what was deleted is not in the files, and polls that were still open then are. Passwords
+and tokens never are.`
 }
 
 func (v *exportVerb) Run(c *console) error {

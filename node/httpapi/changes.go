@@ -43,7 +43,7 @@ type ChangeReader interface {
 const changesPath = "/v1/changes"
 
 const changesText = "Tells of everything that users do, as the state to which it led: `put` has an object that is new or has changed, and `delete` the id of one that is no more, which may be one that you were not told of. " +
-	"Objects have the JSON that the API shows elsewhere: `user` a User, `post` a Post without counts, `follow`, `friend`, `block` and `mute` a Tie, `like` and `repost` a Reaction, `list` an OwnedList and `list_member` a Listing. Passwords, tokens and keys are never among them.\n\n" +
+	"Objects have the JSON that the API shows elsewhere: `user` a User, `post` a Post without counts, viewer, entities, reply_to_author and the posts that it embeds (a poll has its votes, and each vote sends the post again), `follow`, `friend`, `block` and `mute` a Tie, `like` and `repost` a Reaction, `list` an OwnedList and `list_member` a Listing. Passwords, tokens and keys are never among them.\n\n" +
 	"The lines are server-sent events or, with `Accept: application/x-ndjson`, one JSON object each; a WebSocket has a frame for each.\n\n" +
 	"Send the last `cursor` as `after`, to any node, to go on where you were: also after nodes have failed, joined or left, and after a restore. Nothing is left out; the last lines may come again. " +
 	"After a pause of more than a day, or of very many changes, a part of the data comes anew: `reset` names its Span. Forget what you have of it; what there is of it follows.\n\n" +

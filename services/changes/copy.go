@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -17,12 +18,12 @@ func (s *Service) Copy(ctx context.Context, p store.Partition, f Filter, since t
 	if _, _, serves := s.cfg.Store.Copy(p); !serves {
 		return fmt.Errorf("%w: this node does not own partition %d, or has not caught up with it", store.ErrUnavailable, p)
 	}
-	v := newView(f)
+	v := newView(f, s.cfg.Now)
 	return s.cfg.Store.Look(ctx, func(l store.Look) error {
 		v.at(l)
 		var failed error
 		err := l.Rows(p, store.Key{}, v.copies, func(e store.Entry) bool {
-			if !since.IsZero() && e.Row.Time().Time().Before(since) {
+			if !since.IsZero() && e.Row.Time().Time().Before(since) && !openAfter(e, since) {
 				return true
 			}
 			c, _, ok, err := v.change(e.Key, e.Row)
@@ -36,4 +37,13 @@ func (s *Service) Copy(ctx context.Context, p store.Partition, f Filter, since t
 		}
 		return err
 	})
+}
+
+// openAfter reports whether a row is that of a post whose poll could get votes after a time.
+func openAfter(e store.Entry, since time.Time) bool {
+	if e.Key.Family != schema.FamilyPost || !schema.IsSet(e.Row, schema.FieldPoll) {
+		return false
+	}
+	p, err := schema.DecodePost(e.Key.Sort, e.Row)
+	return err == nil && p.Poll.EndsAt.After(since)
 }

@@ -92,6 +92,13 @@ func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	if err != nil || p.RepostOf != "" || !v.admits(p.Visibility) {
 		return nil, err
 	}
+	if p.Poll != nil {
+		tally, err := schema.CountVotes(p.ID, v.look.Scan)
+		if err != nil {
+			return nil, err
+		}
+		p.Poll = tally.Fill(*p.Poll, v.now())
+	}
 	return p, nil
 }
 
@@ -133,13 +140,14 @@ type Filter struct {
 type view struct {
 	look     store.Look
 	filter   Filter
+	now      func() time.Time
 	families [256]bool
 	// parents are the accounts and lists that were looked for, with whether they exist.
 	parents map[store.Key]crdt.Row
 }
 
-func newView(f Filter) *view {
-	v := &view{filter: f}
+func newView(f Filter, now func() time.Time) *view {
+	v := &view{filter: f, now: now}
 	for family, k := range kinds {
 		wanted := len(f.Types) == 0
 		for _, t := range f.Types {
@@ -147,7 +155,8 @@ func newView(f Filter) *view {
 		}
 		v.families[family] = wanted && (k.public || !f.Public)
 	}
-	v.families[schema.FamilyReach] = f.Public // what a visitor sees changes with it
+	v.families[schema.FamilyVote] = v.families[schema.FamilyPost] // a vote changes its post
+	v.families[schema.FamilyReach] = f.Public                     // what a visitor sees changes with it
 	return v
 }
 
@@ -158,7 +167,7 @@ func (v *view) wants(f store.Family) bool { return v.families[f] }
 
 // copies reports whether rows of a family are in snapshots. Each friendship is there once.
 func (v *view) copies(f store.Family) bool {
-	return v.families[f] && f != schema.FamilyAsked && f != schema.FamilyReach
+	return v.families[f] && f != schema.FamilyAsked && f != schema.FamilyReach && f != schema.FamilyVote
 }
 
 // withholds reports whether moderators keep the objects of a type that an account has from the reader.

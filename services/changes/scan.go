@@ -56,7 +56,7 @@ type part struct {
 var errMoved = errors.New("changes: this node serves the partition no more")
 
 func newScan(s *Service, r request, marks position) *scan {
-	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter)}
+	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter, s.cfg.Now)}
 }
 
 // next returns what can be told now.
@@ -328,6 +328,13 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 		return nil
 	}
 	t.done[k] = true
+	if k.Family == schema.FamilyVote {
+		post, _, _ := schema.Split(k)
+		if row, err := l.Get(schema.Post(post)); err != nil || !row.Exists() {
+			return err // the votes of a deleted post go after it
+		}
+		return t.tell(l, p, schema.Post(post))
+	}
 	if k.Family == schema.FamilyReach {
 		if user, what, _ := schema.Split(k); what == schema.ReachStanding {
 			return errors.Join(t.tell(l, p, schema.User(user)), t.tellBelow(l, p, schema.User(user)))
