@@ -197,7 +197,7 @@ func (r replicaDB) equals(o replicaDB) {
 		if !slices.Equal(mine, others) {
 			r.t.Errorf("%s of who followed:\n%s\nand of who came later:\n%s", table.Name, strings.Join(mine, "\n"), strings.Join(others, "\n"))
 		}
-		if len(mine) == 0 && table.Name != "user_fields" && table.Name != "post_media" {
+		if len(mine) == 0 && !slices.Contains([]string{"user_fields", "post_media", "polls", "poll_options"}, table.Name) {
 			r.t.Errorf("%s is empty", table.Name)
 		}
 	}

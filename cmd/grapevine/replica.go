@@ -58,17 +58,24 @@ func (v *replicaVerb) Run(c *console) error {
 		err := db.Follow(c.ctx, nodes[0].Changes, v.Once)
 		var p *client.Problem
 		answered := errors.As(err, &p)
+		if time.Since(began) > mostRetry {
+			wait = leastRetry
+		}
+		var failure sqlreplica.Failure
 		switch {
 		case err == nil:
 			return nil
-		case errors.As(err, new(sqlreplica.Failure)):
+		case errors.As(err, &failure) && !failure.Transient:
 			return ofDatabase(err)
+		case failure.Transient:
+			fmt.Fprintf(c.err, "The database does not answer (%v); trying again in %s.\n", err, wait)
+			if !pause(c.ctx, wait) {
+				return nil
+			}
+			continue
 		case answered && p.RetryAfter == 0 && p.Status < http.StatusInternalServerError, // it would say the same again
 			!answered && len(nodes) == 1 && !say.begun: // it may be no node at all
 			return c.asked(err)
-		}
-		if time.Since(began) > mostRetry {
-			wait = leastRetry
 		}
 		var asked *url.Error
 		if errors.As(err, &asked) {
@@ -83,7 +90,7 @@ func (v *replicaVerb) Run(c *console) error {
 	}
 }
 
-// The pauses between attempts to reach a node.
+// The pauses between attempts to reach a node or the database.
 const (
 	leastRetry = 500 * time.Millisecond
 	mostRetry  = 10 * time.Second

@@ -103,6 +103,8 @@ func valueOf(v any) parquet.Value {
 	switch v := v.(type) {
 	case string:
 		return parquet.ByteArrayValue([]byte(v))
+	case bool:
+		return parquet.BooleanValue(v)
 	case int64:
 		return parquet.Int64Value(v)
 	case time.Time:
@@ -119,6 +121,8 @@ func schemaOf(t *tables.Table) *parquet.Schema {
 		switch c.Kind {
 		case tables.Text:
 			node = parquet.String()
+		case tables.Boolean:
+			node = parquet.Leaf(parquet.BooleanType)
 		case tables.Time:
 			node = parquet.Timestamp(parquet.Millisecond)
 		default:

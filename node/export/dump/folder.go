@@ -40,7 +40,14 @@ type Folder struct {
 // Open makes a folder, or opens one with the same plan.
 func Open(dir string, plan Plan) (*Folder, error) {
 	f := &Folder{dir, plan}
-	want, err := json.Marshal(plan)
+	noted := struct {
+		Plan
+		Columns int `json:"columns"` // so that no build continues the export of one with other tables
+	}{Plan: plan}
+	for _, t := range tables.All() {
+		noted.Columns += len(t.Columns)
+	}
+	want, err := json.Marshal(noted)
 	if err != nil {
 		return nil, err
 	}

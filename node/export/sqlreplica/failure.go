@@ -3,7 +3,10 @@ package sqlreplica
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	driver "modernc.org/sqlite"
@@ -20,6 +23,9 @@ var ErrForeign = errors.New("the database has a table of another program")
 type Failure struct {
 	error
 	Do string // what its operator can do about it
+	// Transient says that PostgreSQL could not be reached, or gave up the transaction. Follow
+	// can be called again.
+	Transient bool
 }
 
 // Unwrap returns the cause.
@@ -52,7 +58,19 @@ func failure(err error) Failure {
 	case errors.As(err, new(net.Error)), errors.As(err, new(*pgconn.ConnectError)):
 		do = "check that PostgreSQL runs there and takes connections" + goesOn
 	}
-	return Failure{err, do}
+	return Failure{err, do, transient(err)}
+}
+
+// transient reports whether an error is one of those that a restart or a failover of PostgreSQL
+// causes, or a deadlock with a reader.
+func transient(err error) bool {
+	var server *pgconn.PgError
+	if errors.As(err, &server) {
+		// The classes of connections, rollbacks and operators' interventions; too many connections; a standby.
+		return slices.ContainsFunc([]string{"08", "40", "57", "53300", "25006"}, func(code string) bool { return strings.HasPrefix(server.Code, code) })
+	}
+	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*pgconn.ConnectError)) || pgconn.SafeToRetry(err) ||
+		errors.Is(err, pgconn.ErrConnClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 const noRoom = "make room on its disk" + goesOn

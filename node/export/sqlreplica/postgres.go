@@ -1,11 +1,13 @@
 package sqlreplica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -19,7 +21,8 @@ type postgres struct {
 }
 
 var postgresDialect = dialect{
-	kinds:    map[tables.Kind]string{tables.Text: "text", tables.Integer: "bigint", tables.Time: "timestamptz"},
+	kinds:    map[tables.Kind]string{tables.Text: "text", tables.Integer: "bigint", tables.Time: "timestamptz", tables.Boolean: "boolean"},
+	bytewise: ` COLLATE "C"`,
 	comments: true,
 	value: func(v any) any {
 		if text, ok := v.(string); ok {
@@ -29,8 +32,19 @@ var postgresDialect = dialect{
 	},
 }
 
+const connectTime = 15 * time.Second
+
 func openPostgres(ctx context.Context, to string) (database, error) {
-	conn, err := pgx.Connect(ctx, to)
+	config, err := pgx.ParseConfig(to)
+	if err != nil {
+		return nil, err
+	}
+	if !strings.Contains(to, "default_query_exec_mode") {
+		// No prepared statements: behind a pooler, each transaction may have another connection.
+		config.DefaultQueryExecMode = pgx.QueryExecModeExec
+	}
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, connectTime)
+	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, err
 	}

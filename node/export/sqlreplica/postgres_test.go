@@ -2,7 +2,9 @@ package sqlreplica
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -14,6 +16,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"grapevine/node/client"
 )
 
 func TestPostgreSQLKeepsThePromises(t *testing.T) {
@@ -22,15 +26,53 @@ func TestPostgreSQLKeepsThePromises(t *testing.T) {
 	}
 	t.Parallel()
 	server := startPostgres(t)
+	var locale string // one in which texts do not sort by their bytes, if the server can
+	err := server.QueryRow(t.Context(), `SELECT coalesce(min(' TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE "da"'), '') FROM pg_collation
+		WHERE collname = 'da-x-icu' AND current_setting('server_version_num')::int >= 150000`).Scan(&locale)
+	if err != nil {
+		t.Fatal(err)
+	}
+	promises := maps.Clone(promises)
+	promises["a replica outlives its connection"] = func(t *testing.T, to string) { aReplicaOutlivesItsConnection(t, server, to) }
+	promises["nothing is kept in the session"] = nothingIsKeptInTheSession
 	n := 0
 	for name, test := range promises {
 		n++
 		base := fmt.Sprint("test", n)
-		if _, err := server.Exec(t.Context(), "CREATE DATABASE "+base); err != nil {
+		if _, err := server.Exec(t.Context(), "CREATE DATABASE "+base+locale); err != nil {
 			t.Fatal(err)
 		}
 		to := fmt.Sprintf("postgres://tester@127.0.0.1:%d/%s?sslmode=disable", server.Config().Port, base)
 		t.Run(name, func(t *testing.T) { test(t, to) })
+	}
+}
+
+// aReplicaOutlivesItsConnection, which ends as when the server shuts down.
+func aReplicaOutlivesItsConnection(t *testing.T, server *pgx.Conn, to string) {
+	m := open(t, to)
+	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
+	m.change(t, "UPDATE grapevine_replica SET place = '3'") // a commit whose reply was lost
+	if _, err := server.Exec(t.Context(), "SELECT pg_terminate_backend($1)", m.db.(*postgres).conn.PgConn().PID()); err != nil {
+		t.Fatal(err)
+	}
+	s := &script{lines: []client.Change{user("", bob, "bob"), mark("4", 0)}}
+	var f Failure
+	if err := m.Follow(t.Context(), s.changes, true); !errors.As(err, &f) || !f.Transient {
+		t.Fatalf("without its connection: %v", err)
+	}
+	if m.follow(t, s); s.after != "3" || m.asked(t, "SELECT count(*) FROM users", 1) != "2" {
+		t.Errorf("it went on after %q", s.after)
+	}
+}
+
+// nothingIsKeptInTheSession, which a pooler may exchange between transactions.
+func nothingIsKeptInTheSession(t *testing.T, to string) {
+	m := open(t, to)
+	for i, id := range []string{ada, bob} {
+		m.follow(t, &script{lines: []client.Change{user("", id, id), mark(fmt.Sprint(i), 0)}})
+		if _, err := m.db.(*postgres).conn.Exec(t.Context(), "DISCARD ALL"); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 

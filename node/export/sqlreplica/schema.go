@@ -15,6 +15,8 @@ type dialect struct {
 	kinds map[tables.Kind]string // the types of columns
 	// value converts a value of node/export/tables.
 	value func(any) any
+	// bytewise follows a text so that it is compared by its bytes, as ids must be.
+	bytewise string
 	// comments are statements of their own, not part of that which creates the table.
 	comments bool
 	// last is a statement for a database whose tables are there, "" for none.
@@ -95,6 +97,9 @@ func whole(t *tables.Table, d dialect) string {
 
 func column(c tables.Column, d dialect) string {
 	s := c.Name + " " + d.kinds[c.Kind]
+	if c.Name == "id" || strings.HasSuffix(c.Name, "_id") {
+		s += d.bytewise
+	}
 	if !c.Optional {
 		s += " NOT NULL"
 	}

@@ -28,7 +28,7 @@ type sqlite struct {
 const sqliteTime = "2006-01-02 15:04:05.000000"
 
 var sqliteDialect = dialect{
-	kinds: map[tables.Kind]string{tables.Text: "TEXT", tables.Integer: "INTEGER", tables.Time: "DATETIME"},
+	kinds: map[tables.Kind]string{tables.Text: "TEXT", tables.Integer: "INTEGER", tables.Time: "DATETIME", tables.Boolean: "BOOLEAN"},
 	value: func(v any) any {
 		if at, ok := v.(time.Time); ok {
 			return at.Format(sqliteTime)
@@ -40,7 +40,7 @@ var sqliteDialect = dialect{
 
 func openSQLite(ctx context.Context, file string) (database, error) {
 	if file == "" || strings.HasPrefix(file, "//") {
-		return nil, Failure{errors.New("sqlite: must be followed by the path of a file"), howToName}
+		return nil, Failure{error: errors.New("sqlite: must be followed by the path of a file"), Do: howToName}
 	}
 	// After a power cut the last commits may be missing, each with its cursor.
 	options := url.Values{"_pragma": {"synchronous(NORMAL)", "foreign_keys(1)", "busy_timeout(10000)", "cache_size(-65536)"}}

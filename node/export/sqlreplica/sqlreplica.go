@@ -41,7 +41,8 @@ type statement struct {
 
 // Mirror is a database that follows a cluster.
 type Mirror struct {
-	db     database
+	to     string
+	db     database // nil while the connection is lost
 	direct bool
 	// Told, if not nil, is called after each commit.
 	Told func(Progress)
@@ -65,36 +66,54 @@ type Progress struct {
 // Open opens a database, sqlite:FILE or a URL that begins with postgres://, and creates or
 // completes its tables. Direct says that it is to have direct posts.
 func Open(ctx context.Context, to string, direct bool) (*Mirror, error) {
-	var db database
-	var err error
-	switch scheme, rest, _ := strings.Cut(to, ":"); scheme {
-	case "sqlite":
-		db, err = openSQLite(ctx, rest)
-	case "postgres", "postgresql":
-		db, err = openPostgres(ctx, to)
-	default:
-		return nil, Failure{errors.New("the name of the database must begin with sqlite: or postgres://"), howToName}
-	}
-	if err != nil {
-		return nil, failure(err)
-	}
-	m := &Mirror{db: db, direct: direct, puts: map[*tables.Table]string{}, ends: map[*tables.Table]string{}}
+	m := &Mirror{to: to, direct: direct, puts: map[*tables.Table]string{}, ends: map[*tables.Table]string{}}
 	for _, t := range tables.All() {
 		m.puts[t], m.ends[t] = putting(t), ending(t)
 	}
-	if err := m.prepare(ctx); err != nil {
-		return nil, failure(errors.Join(err, db.close()))
+	if err := m.connect(ctx); err != nil {
+		return nil, err
 	}
 	return m, nil
 }
 
+// connect opens the database and reads the cursor there: a commit whose reply was lost may stand,
+// and after a failover the last ones may be missing.
+func (m *Mirror) connect(ctx context.Context) (err error) {
+	switch scheme, rest, _ := strings.Cut(m.to, ":"); scheme {
+	case "sqlite":
+		m.db, err = openSQLite(ctx, rest)
+	case "postgres", "postgresql":
+		m.db, err = openPostgres(ctx, m.to)
+	default:
+		return Failure{error: errors.New("the name of the database must begin with sqlite: or postgres://"), Do: howToName}
+	}
+	if err == nil {
+		err = m.prepare(ctx)
+	}
+	if err != nil {
+		return failure(errors.Join(err, m.Close()))
+	}
+	return nil
+}
+
 // Close closes the database.
-func (m *Mirror) Close() error { return m.db.close() }
+func (m *Mirror) Close() error {
+	db := m.db
+	if m.db = nil; db == nil {
+		return nil
+	}
+	return db.close()
+}
 
 // Follow takes changes until ctx ends or the node ends the feed, which returns io.EOF. With once, it
 // returns nil when the tables have everything that the cluster had. Errors of the database are
-// Failures.
+// Failures; after a transient one, the next call connects again.
 func (m *Mirror) Follow(ctx context.Context, feed Feed, once bool) error {
+	if m.db == nil {
+		if err := m.connect(ctx); err != nil {
+			return err
+		}
+	}
 	m.waiting, m.changes, m.rows, m.next = m.waiting[:0], 0, 0, m.cursor
 	m.progress.Behind = 1 // at least, until the node says it
 	err := feed(ctx, client.Following{After: m.cursor, Direct: m.direct, Once: once}, func(c client.Change) error {
@@ -103,6 +122,12 @@ func (m *Mirror) Follow(ctx context.Context, feed Feed, once bool) error {
 		}
 		return nil
 	})
+	if f := (Failure{}); errors.As(err, &f) {
+		if f.Transient {
+			_ = m.Close() // f says more
+		}
+		return err
+	}
 	if once && errors.Is(err, io.EOF) && m.progress.Behind == 0 {
 		return nil
 	}
@@ -149,8 +174,8 @@ func (m *Mirror) put(c client.Change) error {
 	if err != nil {
 		return err
 	}
-	for _, t := range tables.Of(c.Type) {
-		if t.Key > t.ID { // there may have been others
+	for i, t := range tables.Of(c.Type) {
+		if i > 0 { // the object has one row in the first table, and may have had others in the rest
 			if err := m.endIn(t, c.ID); err != nil {
 				return err
 			}
@@ -196,7 +221,7 @@ func (m *Mirror) reset(c client.Change) error {
 	if err := json.Unmarshal(c.Object, &span); err != nil {
 		return err
 	}
-	m.waiting = append(m.waiting, statement{"DELETE FROM users WHERE substr(id, 11, 4) BETWEEN ? AND ?", []any{span.From, span.To}})
+	m.waiting = append(m.waiting, statement{"DELETE FROM users WHERE substr(id, 11, 4)" + m.db.dialect().bytewise + " BETWEEN ? AND ?", []any{span.From, span.To}})
 	return nil
 }
 

@@ -155,8 +155,9 @@ func aReplicaGoesOnWhereItsRowsAre(t *testing.T, to string) {
 func aResetRemovesThePartAlone(t *testing.T, to string) {
 	m := open(t, to)
 	p := social.NewID(3, at)
+	danish := ada[:10] + "07AA" + ada[14:] // where AA comes after ZZ
 	m.follow(t, &script{lines: []client.Change{
-		user("", ada, "ada"), user("", bob, "bob"), post("", p, ada), mark("1", 0),
+		user("", ada, "ada"), user("", bob, "bob"), user("", danish, "aage"), post("", p, ada), mark("1", 0),
 		{Op: social.OpReset, Object: json.RawMessage(`{"from":"0000","to":"07ZZ"}`)}, mark("2", 0),
 	}})
 	if got := m.asked(t, "SELECT min(username), count(*), (SELECT count(*) FROM posts) FROM users", 3); got != "bob 1 0" {
@@ -197,8 +198,8 @@ func anotherChoiceOfPostsFillsTheTablesAnew(t *testing.T, to string) {
 func aLaterBuildAddsWhatTheTablesLack(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
-	// This is what a build without two columns and a table would have left.
-	m.change(t, "ALTER TABLE posts DROP COLUMN imported_at", "ALTER TABLE users DROP COLUMN header", "DROP TABLE mutes",
+	// This is what a build without three columns and a table would have left.
+	m.change(t, "ALTER TABLE posts DROP COLUMN imported_at", "ALTER TABLE users DROP COLUMN header", "ALTER TABLE users DROP COLUMN locked", "DROP TABLE mutes",
 		"CREATE VIEW names AS SELECT username FROM users",
 		`UPDATE grapevine_replica SET shape = replace(replace(replace(shape, ' imported_at', ''), ' header', ''), 'mutes muter_id muted_id created_at', '')`)
 	if err := m.Close(); err != nil {
@@ -208,6 +209,9 @@ func aLaterBuildAddsWhatTheTablesLack(t *testing.T, to string) {
 	again.follow(t, s)
 	if got := again.asked(t, "SELECT count(*), min(username), (SELECT count(imported_at) FROM posts), (SELECT count(*) FROM mutes) FROM names", 4); got != "1 bob 0 0" || s.after != client.Beginning {
 		t.Errorf("after %q it has %s", s.after, got)
+	}
+	if got := again.asked(t, "SELECT username FROM users WHERE NOT locked", 1); got != "bob" {
+		t.Errorf("%s is not locked", got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"time"
 
 	"grapevine/services/social"
@@ -19,10 +20,15 @@ var all = []*Table{
 			{Name: "avatar", Kind: Text, Optional: true, Doc: "A path on any node, or a URL."},
 			{Name: "header", Kind: Text, Optional: true, Doc: "A path on any node, or a URL."},
 			created("When the account was made."),
+			{Name: "standing", Kind: Text, Optional: true, Doc: "silenced, suspended or pending; null for an ordinary account. The posts of a suspended account are here too, but the API hides them."},
+			{Name: "locked", Kind: Boolean, Optional: true, Doc: "Whether new followers must be approved."},
+			{Name: "unsearchable", Kind: Boolean, Optional: true, Doc: "Whether search leaves out the account and its posts."},
+			{Name: "role", Kind: Text, Optional: true, Doc: "admin, moderator or member."},
 		},
 		Indexes: []string{"username", "created_at"},
 		rows: of(func(u *social.User) [][]any {
-			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt)
+			return one(u.ID, u.Username, u.DisplayName, u.Bio, optional(u.Avatar), optional(u.Header), u.CreatedAt,
+				optional(string(u.Standing)), u.Locked, u.Unsearchable, cmp.Or(string(u.Role), "member"))
 		}),
 	},
 	{
@@ -42,7 +48,7 @@ var all = []*Table{
 	tie("blocks", "Who blocks whom.", social.TypeBlock, "blocker_id", "blocked_id"),
 	tie("mutes", "Who mutes whom.", social.TypeMute, "muter_id", "muted_id"),
 	{
-		Name: "posts", Doc: "The posts, with replies. Reposts have a table of their own.", Type: social.TypePost, ID: 1, Key: 1,
+		Name: "posts", Doc: "The posts, with replies. Reposts have a table of their own. Join users to leave out those of suspended accounts.", Type: social.TypePost, ID: 1, Key: 1,
 		Columns: []Column{
 			{Name: "id", Kind: Text, Doc: "Ids sort by time."},
 			owner("author_id"),
@@ -52,10 +58,15 @@ var all = []*Table{
 			created("When it was posted."),
 			{Name: "edited_at", Kind: Time, Optional: true},
 			{Name: "imported_at", Kind: Time, Optional: true, Doc: "When the post was imported from an archive."},
+			{Name: "quote_id", Kind: Text, Optional: true, Doc: "The post that this one quotes, which may be deleted."},
+			{Name: "content_warning", Kind: Text, Optional: true},
+			{Name: "sensitive", Kind: Boolean, Optional: true, Doc: "Whether the author or a moderator wants the post covered."},
+			{Name: "pinned", Kind: Boolean, Optional: true, Doc: "Whether the author shows it at the top of the profile."},
 		},
-		Indexes: []string{"author_id", "created_at", "reply_to_id"},
+		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
-			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt))
+			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
+				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned)
 		}),
 	},
 	{
@@ -65,7 +76,7 @@ var all = []*Table{
 		rows:    of(func(p *social.Post) [][]any { return each(p.ID, p.Tags) }),
 	},
 	{
-		Name: "mentions", Doc: "Whom the posts mention.", Type: social.TypePost, ID: 1, Key: 2,
+		Name: "mentions", Doc: "Whom the posts mention, and the readers of direct posts.", Type: social.TypePost, ID: 1, Key: 2,
 		Columns: []Column{partOf("posts", "post_id"), {Name: "user_id", Kind: Text}},
 		Indexes: []string{"user_id"},
 		rows:    of(func(p *social.Post) [][]any { return each(p.ID, p.Mentions) }),
@@ -82,10 +93,40 @@ var all = []*Table{
 			{Name: "height", Kind: Integer, Optional: true},
 			{Name: "url", Kind: Text, Doc: "A path on any node."},
 			{Name: "description", Kind: Text},
+			{Name: "preview_url", Kind: Text, Optional: true, Doc: "A path on any node."},
+			{Name: "blurhash", Kind: Text, Optional: true},
 		},
 		rows: of(func(p *social.Post) (rows [][]any) {
 			for i, m := range p.Media {
-				rows = append(rows, []any{p.ID, m.ID, int64(i), m.Type, m.Size, positive(m.Width), positive(m.Height), m.URL, m.Description})
+				rows = append(rows, []any{p.ID, m.ID, int64(i), m.Type, m.Size, positive(m.Width), positive(m.Height), m.URL, m.Description,
+					optional(m.PreviewURL), optional(m.BlurHash)})
+			}
+			return rows
+		}),
+	},
+	{
+		Name: "polls", Doc: "The polls in the posts. Who voted for what is in no table.", Type: social.TypePost, ID: 1, Key: 1,
+		Columns: []Column{
+			partOf("posts", "post_id"),
+			{Name: "multiple", Kind: Boolean, Doc: "Whether a vote may be for several options."},
+			{Name: "ends_at", Kind: Time},
+			{Name: "voters", Kind: Integer},
+		},
+		rows: of(func(p *social.Post) [][]any {
+			if p.Poll == nil {
+				return nil
+			}
+			return one(p.ID, p.Poll.Multiple, p.Poll.EndsAt.Truncate(time.Millisecond), int64(p.Poll.Voters))
+		}),
+	},
+	{
+		Name: "poll_options", Doc: "The options of the polls.", Type: social.TypePost, ID: 1, Key: 2,
+		Columns: []Column{partOf("posts", "post_id"), {Name: "position", Kind: Integer, Doc: "From 0."}, {Name: "text", Kind: Text}, {Name: "votes", Kind: Integer}},
+		rows: of(func(p *social.Post) (rows [][]any) {
+			if p.Poll != nil {
+				for i, o := range p.Poll.Options {
+					rows = append(rows, []any{p.ID, int64(i), o.Text, int64(o.Votes)})
+				}
 			}
 			return rows
 		}),

@@ -22,6 +22,7 @@ const (
 	Text    Kind = iota + 1 // string
 	Integer                 // int64
 	Time                    // time.Time, in UTC and to the millisecond
+	Boolean                 // bool
 )
 
 // Column is a column of a table.

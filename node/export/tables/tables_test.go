@@ -24,6 +24,7 @@ var (
 		social.TypePost: {"P", social.Post{
 			ID: "P", Author: "U", Text: "Hi", Visibility: social.Public, CreatedAt: at, EditedAt: &at, Mentions: []string{"V", "W"}, Tags: []string{"tea"},
 			Media: []social.Media{{ID: "M", Type: "image/png", Size: 7, Width: 2, Height: 1, URL: "/m"}},
+			Poll:  &social.Poll{Options: []social.PollOption{{Text: "yes", Votes: 1}}, EndsAt: at, Voters: 1},
 		}},
 		social.TypeLike:       {"U/P", social.Reaction{User: "U", Post: "P", CreatedAt: at}},
 		social.TypeRepost:     {"U/P", social.Reaction{User: "U", Post: "P", Repost: "R", CreatedAt: at}},
@@ -80,6 +81,8 @@ func checkRow(t *testing.T, r Row, id string) {
 		switch v := r.Values[i].(type) {
 		case string:
 			kind = Text
+		case bool:
+			kind = Boolean
 		case int64:
 			kind = Integer
 		case time.Time:

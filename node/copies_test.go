@@ -1,0 +1,216 @@
+package node_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"image"
+	"image/png"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/export/tables"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// notCarried has, for each copy of the data, the fields of accounts and posts that it leaves out, and why. A
+// name stands for the fields below it too.
+var notCarried = map[string]map[string]string{
+	"any": {
+		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.poll.choices": "depends on the reader",
+		"post.quoted": "another post", "post.reposted": "another post", "post.reply_to_author": "of another post",
+		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
+	},
+	"import": {
+		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",
+		"post.mentions": "an import notifies nobody", "post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
+	},
+	"tables": {"post.poll.closed": "follows from ends_at"},
+}
+
+// renewed are the fields to which an import gives other values.
+var renewed = []string{"post.id", "post.author", "post.imported_at", "post.reply_to", "post.quote", "post.media.id", "post.media.url", "post.media.preview_url"}
+
+func carries(to, field string) bool {
+	for name := field; strings.Contains(name, "."); name = name[:strings.LastIndex(name, ".")] {
+		if notCarried["any"][name]+notCarried[to][name] != "" {
+			return false
+		}
+	}
+	return true
+}
+
+// fieldsOf returns the names of the values in the JSON of a type, such as post.media.id.
+func fieldsOf(name string, t reflect.Type) (all []string) {
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
+		t = t.Elem()
+	}
+	if !carries("any", name) {
+		return nil
+	}
+	if t.Kind() != reflect.Struct || t == reflect.TypeFor[time.Time]() {
+		return []string{name}
+	}
+	for _, f := range reflect.VisibleFields(t) {
+		if member, _, _ := strings.Cut(f.Tag.Get("json"), ","); f.IsExported() && !f.Anonymous && member != "-" {
+			all = append(all, fieldsOf(name+"."+member, f.Type)...)
+		}
+	}
+	return all
+}
+
+// takeOut returns the values of a field of an object that are not zero, and the object without them.
+func takeOut(t *testing.T, object []byte, field string) (values []any, rest []byte) {
+	t.Helper()
+	var walk func(v any, path []string)
+	walk = func(v any, path []string) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				walk(item, path)
+			}
+		case map[string]any:
+			if value := v[path[0]]; len(path) > 1 {
+				walk(value, path[1:])
+			} else if value != nil && !reflect.ValueOf(value).IsZero() {
+				values = append(values, value)
+				delete(v, path[0])
+			}
+		}
+	}
+	var v any
+	if err := json.Unmarshal(object, &v); err != nil {
+		t.Fatalf("%q: %v", object, err)
+	}
+	walk(v, strings.Split(field, ".")[1:])
+	rest, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return values, rest
+}
+
+// TestEveryCopyCarriesEveryField fails for a new field of accounts or posts until the account below has it, and
+// export, import, change feed and tables carry it, or notCarried says why not.
+func TestEveryCopyCarriesEveryField(t *testing.T) {
+	simulate(t, 5, lan, func(s *simulation) {
+		live := s.follower()
+		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
+		s.fillEveryField(ada, bob, func() { live.read(3, 0) })
+		live.read(4, 0)
+		late := s.follower()
+		late.read(2, 0)
+
+		archive := s.send(1, ada, "GET", "/v1/users/me/export", "").Body.String()
+		var done social.Imported
+		if w := s.send(2, eve, "POST", "/v1/users/me/import", archive); json.Unmarshal(w.Body.Bytes(), &done) != nil || w.Code != http.StatusOK {
+			t.Fatalf("import: %d %s", w.Code, w.Body)
+		}
+		if done.Votes != 1 || len(done.Skipped) != 1 || done.Skipped[0].Type != "poll-votes" {
+			t.Errorf("the import reports %+v, want ada's vote, and that bob's is missing", done)
+		}
+		exported := map[string][]byte{}
+		for line := range strings.Lines(archive) {
+			var l struct{ Type, ID string }
+			if json.Unmarshal([]byte(line), &l) == nil && (l.Type == "profile" || l.Type == "post") {
+				exported[l.ID] = []byte(line)
+			}
+		}
+
+		shown := func(who *account) []json.RawMessage {
+			var user json.RawMessage
+			var posts struct{ Items []json.RawMessage }
+			s.expect(http.StatusOK, 0, who, "GET", "/v1/users/me", nil, &user)
+			s.expect(http.StatusOK, 0, who, "GET", "/v1/users/me/posts", nil, &posts)
+			return append(posts.Items, user)
+		}
+		originals, imported := shown(ada), shown(eve)
+		if len(imported) != len(originals) {
+			t.Fatalf("%d of %d were imported", len(imported), len(originals))
+		}
+		for kind, of := range map[string]reflect.Type{social.TypeUser: reflect.TypeFor[social.User](), social.TypePost: reflect.TypeFor[social.Post]()} {
+			for _, field := range fieldsOf(kind, of) {
+				tried := false
+				for i, original := range originals {
+					want, without := takeOut(t, original, field)
+					if (i == len(originals)-1) != (kind == social.TypeUser) || len(want) == 0 {
+						continue
+					}
+					tried = true
+					ids, _ := takeOut(t, original, kind+".id")
+					id := fmt.Sprint(ids[0])
+					for to, object := range map[string][]byte{
+						"export": exported[id], "import": imported[i], "feed": []byte(live.objects[kind+" "+id]), "feed from the beginning": []byte(late.objects[kind+" "+id]),
+					} {
+						got, _ := takeOut(t, object, field)
+						if carries(to, field) && !reflect.DeepEqual(got, want) && (to != "import" || !slices.Contains(renewed, field) || len(got) != len(want)) {
+							t.Errorf("%s: %s is %v, want %v", to, field, got, want)
+						}
+					}
+					with, err := tables.Rows(kind, original)
+					other, _ := tables.Rows(kind, without)
+					if carries("tables", field) && (err != nil || slices.EqualFunc(with, other, func(a, b tables.Row) bool { return slices.Equal(a.Values, b.Values) })) {
+						t.Errorf("no table has %s: %v", field, err)
+					}
+				}
+				if !tried {
+					t.Errorf("fillEveryField does not set %s", field)
+				}
+			}
+		}
+	})
+}
+
+// fillEveryField gives an account and its posts a value in each field. It calls beforeVotes when the posts are there.
+func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
+	type object = map[string]any
+	do := func(who *account, method, path string, body any) string {
+		s.t.Helper()
+		time.Sleep(5 * time.Millisecond) // posts sort by the millisecond
+		text, isText := body.(string)
+		if !isText {
+			text = string(schema.Document(body))
+		}
+		w := s.send(3, who, method, path, text)
+		if w.Code >= http.StatusMultipleChoices {
+			s.t.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
+		}
+		var made struct{ ID string }
+		_ = json.Unmarshal(w.Body.Bytes(), &made) // many replies have no body
+		return made.ID
+	}
+	var picture bytes.Buffer
+	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
+		s.t.Fatal(err)
+	}
+	do(ada, "PATCH", "/v1/users/me", object{
+		"display_name": "Ada", "bio": "counts", "avatar": "https://example.org/a", "header": "https://example.org/h",
+		"fields": []object{{"name": "web", "value": "example.org"}}, "locked": true, "unsearchable": true,
+	})
+	earlier := social.Post{ID: social.NewID(1, time.Now().Add(-time.Hour)), Text: "from elsewhere", Visibility: social.Public}
+	earlier.Poll = (&social.NewPoll{Options: []string{"was", "were"}, EndsAt: time.Now().Add(-time.Minute)}).Poll()
+	do(ada, "POST", "/v1/users/me/import", `{"type":"grapevine-export","version":1}`+"\n"+`{"type":"post",`+string(schema.Document(earlier))[1:])
+	theirs := do(bob, "POST", "/v1/posts", object{"text": "theirs"})
+	first := do(ada, "POST", "/v1/posts", object{
+		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs,
+		"media": []string{do(ada, "POST", "/v1/media?description=dark", picture.String())},
+	})
+	do(ada, "PATCH", "/v1/posts/"+first, object{"text": "more #tea for @bob"})
+	do(ada, "PUT", "/v1/posts/"+first+"/pin", "")
+	question := object{"options": []string{"green", "black"}, "multiple": true, "ends_at": time.Now().Add(time.Hour)}
+	poll := do(ada, "POST", "/v1/posts", object{"text": "which?", "reply_to": theirs, "quote": first, "poll": question})
+	other := do(bob, "POST", "/v1/posts", object{"text": "and you?", "poll": question})
+	s.converge()
+	beforeVotes()
+	do(bob, "PUT", "/v1/posts/"+poll+"/vote", object{"choices": []int{0, 1}})
+	do(ada, "PUT", "/v1/posts/"+other+"/vote", object{"choices": []int{1}})
+	do(theOperator(), "POST", "/v1/moderation/actions", object{"action": "silence", "user": ada.ID, "reason": "loud"})
+	do(theOperator(), "PUT", "/v1/users/"+ada.ID+"/role", object{"role": "moderator"})
+	time.Sleep(5 * time.Second) // for fan-out
+	s.converge()
+}
