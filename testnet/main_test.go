@@ -41,6 +41,10 @@ func TestDefaultsAreThoseOfTheContract(t *testing.T) {
 	if err != nil || o.timeout != time.Minute {
 		t.Errorf("check: %+v, %v", o, err)
 	}
+	_, o, err = parse([]string{"bench", "-n", "6", "-only", "rates,crowd"}, io.Discard)
+	if err != nil || o.comparing() || strings.Join(o.only, " ") != "posts reads crowd" {
+		t.Errorf("bench with flags: %+v, %v", o, err)
+	}
 	_, o, err = parse([]string{"bench"}, io.Discard)
 	if err != nil || o.duration != 5*time.Second || o.clients != 64 {
 		t.Errorf("bench: %+v, %v", o, err)
@@ -57,6 +61,7 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 	for _, line := range []string{
 		"harvest", "-n 0", "-n 33", "-n many", "-vintage 1982", "kill", "partition", "partition 1|2 3",
 		"heal 1", "check -o xml", "bench -duration 1ms", "load", "load D -workers 0", "kill 1 -n 3",
+		"bench -n 3,0", "bench -only harvest", "bench -n 3,6 -only crowd", "bench -against HEAD -files",
 	} {
 		if code := run(t.Context(), strings.Fields(line), devNull, devNull); code != exitUsage {
 			t.Errorf("%s: exit %d, want %d", line, code, exitUsage)
@@ -84,7 +89,7 @@ func TestHelpNamesEveryVerbAndFlag(t *testing.T) {
 			t.Errorf("help does not name %s:\n%s", word, help.String())
 		}
 	}
-	if strings.Contains(help.String(), "\n  floor") {
+	if strings.Contains(help.String(), "\n  baseline") {
 		t.Error("help names the verb that is for the program itself")
 	}
 }

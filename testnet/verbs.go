@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
-	"grapevine/testnet/internal/bench"
 	"grapevine/testnet/internal/cluster"
 )
 
@@ -35,13 +33,13 @@ var verbs = []verb{
 	{name: "status", about: "show the nodes", run: status},
 	{name: "check", about: "wait until all copies match, then compare all answers with what was loaded", flags: checkFlags, run: runCheck},
 	{name: "compare", about: "run the same requests on a new cluster and on a simple in-memory model, and compare every answer", flags: compareFlags, run: runCompare},
-	{name: "bench", about: "measure posts, reads, lag, idle load and failover of a new cluster", flags: benchFlags, run: runBench},
+	{name: "bench", about: "measure an ordinary mixture of requests and more, or compare builds and sizes of clusters", flags: benchFlags, run: runBench},
 	{name: "torture", about: "inject random faults into a new cluster under load, and check that nothing is lost", flags: tortureFlags, run: runTorture},
 	{name: "torture-apart", flags: tortureFlags, run: tortureApart},
 	{name: "upgrade", about: "upgrade a new cluster from an earlier build under load, and check that nothing is lost", flags: upgradeFlags, run: runUpgrade},
 	{name: "simulate", about: "simulate whole clusters under random faults in virtual time", flags: simulateFlags, run: runSimulate},
 	{name: "stop", about: "stop a running testnet", run: stop},
-	{name: "floor", run: floor},
+	{name: "baseline", run: baseline},
 	{name: "gateway", least: 4, most: 4, run: gateway},
 }
 
@@ -76,6 +74,9 @@ type options struct {
 	duration time.Duration
 	rounds   int
 	clients  int
+	sizes    []int
+	against  list
+	graph    string
 	only     []string
 	peers    bool
 	files    bool
@@ -87,6 +88,9 @@ type options struct {
 	upgrade  upgradeOptions
 	simulate simulateOptions
 }
+
+// maxNodes bounds the nodes of a cluster.
+const maxNodes = 32
 
 // minKeys is the fewest objects of which a list has several pages.
 const minKeys = 2000
@@ -125,28 +129,6 @@ func checkFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.output, "o", "table", "table or json")
 }
 
-func benchFlags(f *flag.FlagSet, o *options) {
-	f.IntVar(&o.nodes, "n", 3, "number of nodes; the goals are for 3, each of which has all data")
-	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
-	f.IntVar(&o.rounds, "rounds", 3, "rounds; the median counts")
-	f.IntVar(&o.clients, "clients", 64, "clients, each with a connection of its own")
-	f.Func("only", "measure only these `parts`, of "+strings.Join(bench.Parts(), ","), func(list string) error {
-		o.only = strings.Split(list, ",")
-		for _, name := range o.only {
-			if !slices.Contains(bench.Parts(), name) {
-				return fmt.Errorf("%q is none of %s", name, strings.Join(bench.Parts(), ", "))
-			}
-		}
-		return nil
-	})
-	f.BoolVar(&o.peers, "peers", false, "also measure etcd, and PostgreSQL with Redis (Debian: etcd-server, postgresql, redis-server); with -files, nginx and versitygw")
-	f.BoolVar(&o.files, "files", false, "measure files instead, through S3 too")
-	f.IntVar(&o.large, "large", 512, "with -files, `MiB` of the large file; 5120 needs 15 GB of disk")
-	f.IntVar(&o.keys, "keys", 10_000, "with -files, objects in the bucket that is listed; 100000 take minutes")
-	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
-	f.StringVar(&o.output, "o", "table", "table or json")
-}
-
 // verify reports every mistake at once.
 func (o *options) verify() error {
 	var errs []error
@@ -155,7 +137,7 @@ func (o *options) verify() error {
 			errs = append(errs, errors.New(what))
 		}
 	}
-	check(o.nodes >= 1 && o.nodes <= 32, "-n must be 1 to 32")
+	check(o.nodes >= 1 && o.nodes <= maxNodes, fmt.Sprintf("-n must be 1 to %d", maxNodes))
 	check(o.limit >= 0, "-limit must not be negative")
 	check(o.workers >= 1 && o.workers <= 1024, "-workers must be 1 to 1024")
 	check(o.timeout > 0, "-timeout must be positive")
@@ -167,7 +149,7 @@ func (o *options) verify() error {
 	check(o.large >= 1 && o.large <= 5120, "-large must be 1 to 5120")
 	check(o.keys >= minKeys, fmt.Sprintf("-keys must be at least %d", minKeys))
 	check(o.output == "table" || o.output == "json", "-o must be table or json")
-	return errors.Join(errs...)
+	return errors.Join(append(errs, o.verifyBench())...)
 }
 
 // dir returns the run directory.

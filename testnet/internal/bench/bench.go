@@ -1,7 +1,7 @@
-// Package bench measures a cluster and compares it with floors: baselines in which the
-// same clients, on the same machine, use only the components that cannot be avoided.
-// Measurements and floors alternate in one run, since only their ratio is comparable
-// between machines.
+// Package bench measures clusters. Its headline is the ordinary mixture: the requests that the apps
+// of a community send. It compares builds and sizes of clusters with each other, and with baselines
+// in which the same clients use only the components that cannot be avoided. What is compared takes
+// turns in one run, since the speed of a machine drifts and only ratios carry over.
 package bench
 
 import (
@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/node/client"
-	"grapevine/node/ops/loadgen"
+	"grapevine/testnet/internal/dataset"
 	"grapevine/testnet/internal/load"
 	"grapevine/testnet/internal/peers"
 )
@@ -35,21 +35,28 @@ type Node struct {
 // URL is the base of the node's API.
 func (n Node) URL() string { return "http://" + n.Addr }
 
+// Cluster is a cluster to measure. Operator is its operator token.
+type Cluster struct {
+	Name, Operator string
+	Nodes          []Node
+}
+
 // Config configures a benchmark.
 type Config struct {
-	Nodes    []Node
+	Clusters []Cluster        // at least one; the others are compared with the first
+	Graph    *dataset.Dataset // who follows whom in the mixture; see dataset.Circle
 	Clients  int
 	Rounds   int
 	Duration time.Duration // of each measurement in each round
-	Dir      string        // for temporary data of the storage floors
-	Floor    []string      // arguments that make this program call Serve
+	Dir      string        // for temporary data of the storage baselines
+	Baseline []string      // arguments that make this program call Serve
 	Gateway  []string      // arguments that make it call peers.ServeGateway
-	Only     []string      // of Parts; none means all
+	Only     []string      // of Parts; none means all that can be measured
 	Peers    bool          // also measure etcd, PostgreSQL and Redis, or nginx and versitygw
 	Files    bool          // measure files, and not posts
 	Large    int           // MiB of the large one
 	Keys     int           // in the bucket that is listed
-	// Kill ends the node of an index as a crash would. Revive, which may be nil,
+	// Kill ends a node of the first cluster as a crash would. Revive, which may be nil,
 	// starts it again at the end.
 	Kill   func(index int) error
 	Revive func(ctx context.Context, index int) error
@@ -58,20 +65,9 @@ type Config struct {
 
 // Goals of the product, for a three-node cluster on one machine of two cores.
 const (
-	goalPosts   = 0.3  // of Badger with group commits
-	goalPuts    = 1.0  // posts, of etcd's puts
-	goalReads   = 0.6  // of a bare handler
-	goalHomes   = 0.8  // of a handler that encodes the page
-	goalLists   = 0.5  // posts to many homes, of PostgreSQL and Redis
-	goalShown   = 3.0  // reads of home, of the same
-	goalLone    = 0.5  // posts of one client, of a round trip with two synced writes
-	goalFlood   = 1.0  // posts of too many clients, of those of few
-	goalCPU     = 0.35 // ms for a post
-	goalLoneCPU = 1.0
-	goalCopies  = 2
-	goalNotice  = 1500 * time.Millisecond
-	goalIdleCPU = 1.0 // percent of a core
-	goalMemory  = 120 // MiB
+	goalPuts   = 1.0 // posts, of etcd's puts
+	goalCopies = 2
+	goalNotice = 1500 * time.Millisecond
 
 	page       = 40
 	textLength = 140
@@ -84,42 +80,53 @@ const (
 // bench is a run.
 type bench struct {
 	Config
-	nodes  *loadgen.Nodes
-	people []person
-	floors []*floorProcess // as many as nodes, so that they get an equal share of the cores
-	etcd   *peers.Etcd     // nil unless Peers is set, as homes
-	homes  *peers.Homes
-	report Report
+	*target   // the first, on which parts run that compare no clusters
+	targets   []*target
+	baselines []*baselineProcess // as many as nodes, so that they get an equal share of the cores
+	etcd      *peers.Etcd        // nil unless Peers is set, as homes
+	homes     *peers.Homes
+	report    Report
 
 	fewest atomic.Int64 // fewest copies of any measured post
 }
 
 func newBench(cfg Config) *bench {
-	b := &bench{Config: cfg, nodes: loadgen.Connect(callTimeout)}
-	for _, n := range cfg.Nodes {
-		b.nodes.Set(n.Index, client.New(n.URL()))
+	b := &bench{Config: cfg}
+	for _, c := range cfg.Clusters {
+		b.targets = append(b.targets, newTarget(c))
+		b.target = b.targets[0]
 	}
 	b.fewest.Store(math.MaxInt64)
 	return b
 }
 
+// label names a measurement of one of the clusters.
+func (b *bench) label(what string, t *target) string {
+	if len(b.targets) == 1 {
+		return what
+	}
+	return what + ": " + t.Name
+}
+
 // Run makes all measurements. Failover is measured only with three or more nodes.
 func Run(ctx context.Context, cfg Config) (report Report, err error) {
 	b := newBench(cfg)
-	defer b.nodes.Close()
+	for _, t := range b.targets {
+		defer t.nodes.Close()
+	}
 	if b.Files {
 		if err := b.files(ctx); err != nil {
 			return b.report, fmt.Errorf("bench: files: %w", err)
 		}
 		return b.report, nil
 	}
-	for range cfg.Nodes {
-		f, startErr := startFloor(cfg.Floor)
+	for range b.Nodes {
+		f, startErr := startBaseline(cfg.Baseline)
 		if startErr != nil {
 			return report, startErr
 		}
 		defer func() { err = errors.Join(err, f.close()) }()
-		b.floors = append(b.floors, f)
+		b.baselines = append(b.baselines, f)
 	}
 	if cfg.Peers {
 		b.Say("start etcd, PostgreSQL and Redis")
@@ -128,13 +135,15 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 			return report, err
 		}
 	}
-	if err := b.prepare(ctx); err != nil {
-		return b.report, fmt.Errorf("bench: prepare: %w", err)
-	}
 	before := machineTimes()
 	for _, part := range parts() {
-		if len(b.Only) > 0 && !slices.Contains(b.Only, part.name) {
+		if !b.wants(part) {
 			continue
+		}
+		if !part.mixes {
+			if err := b.prepare(ctx); err != nil {
+				return b.report, fmt.Errorf("bench: prepare: %w", err)
+			}
 		}
 		if err := part.run(b, ctx); err != nil {
 			return b.report, fmt.Errorf("bench: %s: %w", part.name, err)
@@ -145,22 +154,41 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 }
 
 type part struct {
-	name string
-	run  func(*bench, context.Context) error
+	name     string
+	run      func(*bench, context.Context) error
+	compares bool // it measures every cluster
+	mixes    bool // it uses the population of the mixture, and no people
 }
 
 func parts() []part {
 	return []part{
-		{"rates", (*bench).rates}, {"extremes", (*bench).extremes}, {"crowd", (*bench).crowd}, {"apps", (*bench).apps},
-		{"jobs", (*bench).jobs}, {"lag", (*bench).lag}, {"delivery", (*bench).delivery}, {"idleness", (*bench).idle},
-		{"flood", (*bench).flood}, {"failover", (*bench).failover},
+		{name: "mixture", run: (*bench).mixture, compares: true, mixes: true},
+		{name: "kinds", run: (*bench).kinds, compares: true, mixes: true},
+		{name: "posts", run: (*bench).durable, compares: true},
+		{name: "reads", run: (*bench).reads},
+		{name: "extremes", run: (*bench).extremes},
+		{name: "crowd", run: (*bench).crowd},
+		{name: "apps", run: (*bench).apps},
+		{name: "jobs", run: (*bench).jobs},
+		{name: "lag", run: (*bench).lag},
+		{name: "delivery", run: (*bench).delivery},
+		{name: "idleness", run: (*bench).idle},
+		{name: "flood", run: (*bench).flood},
+		{name: "failover", run: (*bench).failover},
 	}
 }
 
-// Parts returns the names for Config.Only, in the order in which the parts are measured.
-func Parts() (names []string) {
+func (b *bench) wants(p part) bool {
+	return (p.compares || len(b.targets) == 1) && (len(b.Only) == 0 || slices.Contains(b.Only, p.name))
+}
+
+// Parts returns the names for Config.Only, in the order in which the parts are measured: all of
+// them, or only those that can compare several clusters.
+func Parts(several bool) (names []string) {
 	for _, p := range parts() {
-		names = append(names, p.name)
+		if p.compares || !several {
+			names = append(names, p.name)
+		}
 	}
 	return names
 }
@@ -171,27 +199,35 @@ type person struct {
 	posts []string
 }
 
-// prepare creates an account and a page of posts for each client, and gives the floors a
-// post and a page of the same bytes.
+// prepare creates an account and a page of posts for each client on each cluster, and gives the
+// baselines a post and a page of the same bytes. It does so only once.
 func (b *bench) prepare(ctx context.Context) (err error) {
-	b.Say(fmt.Sprintf("sign up %d clients, %d posts each", b.Clients, page))
-	if b.people, err = b.signUp(ctx, "bench", b.Clients, page); err != nil {
-		return err
+	if b.people != nil {
+		return nil
 	}
-	return b.fillFloors()
+	for _, t := range b.targets {
+		b.Say(fmt.Sprintf("%s: sign up %d clients, %d posts each", t.Name, b.Clients, page))
+		if t.people, err = t.signUp(ctx, "bench", b.Clients, page); err != nil {
+			return err
+		}
+	}
+	return b.fillBaselines()
 }
 
+// unique returns a prefix for usernames that no earlier run has used.
+func unique(prefix string) string { return prefix + "_" + strings.ToLower(rand.Text()[:8]) }
+
 // signUp creates n accounts with some posts each.
-func (b *bench) signUp(ctx context.Context, prefix string, n, posts int) ([]person, error) {
-	prefix += "_" + strings.ToLower(rand.Text()[:8]) + "_"
+func (t *target) signUp(ctx context.Context, prefix string, n, posts int) ([]person, error) {
+	prefix = unique(prefix) + "_"
 	people := make([]person, n)
 	return people, each(ctx, people, func(ctx context.Context, i int, p *person) (err error) {
 		in := client.SignUp{Username: prefix + strconv.Itoa(i), Password: "testnet-bench-password"}
-		if p.Account, err = load.SignUp(ctx, b.nodes, in); err != nil {
+		if p.Account, err = load.SignUp(ctx, t.nodes, in); err != nil {
 			return err
 		}
 		for n := range posts {
-			id, _, err := b.post(ctx, *p, n)
+			id, _, err := t.post(ctx, *p, n)
 			if err != nil {
 				return err
 			}
@@ -212,9 +248,9 @@ func each(ctx context.Context, people []person, do func(ctx context.Context, i i
 
 // post creates the n-th post of a person. It returns the post's id, and the URL of the
 // node that acknowledged it.
-func (b *bench) post(ctx context.Context, p person, n int) (id, at string, err error) {
+func (t *target) post(ctx context.Context, p person, n int) (id, at string, err error) {
 	in := client.NewPost{Text: text(n), Key: rand.Text()}
-	_, err = b.nodes.Do(ctx, load.Patience, func(ctx context.Context, c *client.Client) error {
+	_, err = t.nodes.Do(ctx, load.Patience, func(ctx context.Context, c *client.Client) error {
 		made, err := p.As(c).Post(ctx, in)
 		id, at = made.ID, c.Base()
 		return err

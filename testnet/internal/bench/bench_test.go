@@ -111,7 +111,7 @@ func TestStolenTimeIsAShareOfWhatWasWanted(t *testing.T) {
 	}
 }
 
-func TestEnginesOfTheFloorCommit(t *testing.T) {
+func TestEnginesOfTheBaselineCommit(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]func(context.Context, string, time.Duration, int) (loadgen.Outcome, error){"grouped": grouped, "bare": bare} {
 		o, err := run(t.Context(), t.TempDir(), 50*time.Millisecond, 4)
@@ -121,11 +121,11 @@ func TestEnginesOfTheFloorCommit(t *testing.T) {
 	}
 }
 
-func TestTheFloorServesWhatItWasGiven(t *testing.T) {
+func TestTheBaselineServesWhatItWasGiven(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(floorHandler())
+	server := httptest.NewServer(baselineHandler())
 	defer server.Close()
-	f := &floorProcess{addr: server.Listener.Addr().String()}
+	f := &baselineProcess{addr: server.Listener.Addr().String()}
 	page := `{"items":[{"id":"1","author":"a","text":"t","visibility":"public","created_at":"2026-01-02T03:04:05Z"}]}`
 	for path, body := range map[string]string{"/stored": "whatever", "/page": page} {
 		if err := f.put(path, []byte(body)); err != nil {
@@ -155,7 +155,7 @@ func TestSeriesAlternateAndTheirMediansAreCompared(t *testing.T) {
 	if err := newBench(Config{Rounds: 3, Say: func(string) {}}).interleave(t.Context(), a, b); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Join(order, ""); got != "ababab" {
+	if got := strings.Join(order, ""); got != "abbaab" {
 		t.Errorf("order %s", got)
 	}
 	var r Report

@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
@@ -68,6 +69,15 @@ func (c *conn) try(request []byte) (reply, error) {
 	return reply{copies: c.number(client.HeaderCopies), body: c.last.Body()}, nil
 }
 
+// decode reads the last reply, which is JSON and may be compressed.
+func (c *conn) decode(into any) error {
+	body, err := c.last.BodyUncompressed()
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, into)
+}
+
 // number returns a header of the last reply, or 0 if it has none of that name.
 func (c *conn) number(header string) int {
 	n, _ := fasthttp.ParseUint(c.last.Header.Peek(header))
@@ -78,6 +88,24 @@ func (c *conn) close() {
 	if c.net != nil {
 		c.net.Close()
 		c.net = nil
+	}
+}
+
+// conns are the connections of clients, one each.
+type conns []*conn
+
+// connect assigns addrs to clients in turn.
+func connect(clients int, addrs []string) conns {
+	all := make(conns, clients)
+	for i := range all {
+		all[i] = &conn{addr: addrs[i%len(addrs)]}
+	}
+	return all
+}
+
+func (all conns) close() {
+	for _, c := range all {
+		c.close()
 	}
 }
 

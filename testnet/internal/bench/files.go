@@ -24,11 +24,9 @@ import (
 
 // Goals for files.
 const (
-	goalFileReads  = 0.7  // of nginx
-	goalFileWrites = 0.5  // of versitygw on one disk
-	goalLarge      = 150  // MiB of memory more than before, on any node
-	goalListed     = 50.0 // ms
-	goalDisturbed  = 1.5  // p99 of posts, of the same without files
+	goalLarge     = 150  // MiB of memory more than before, on any node
+	goalListed    = 50.0 // ms
+	goalDisturbed = 1.5  // p99 of posts, of the same without files
 
 	fileSize    = 1 << 20
 	smallSize   = 10 << 10
@@ -152,8 +150,8 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 	}
 	reads := b.over("reads of a file of 1 MiB", b.addrs(), func(client, _ int) []byte { return render("GET", paths[client], "", nil) }, nil)
 	writes := b.writes("writes of a file of 1 MiB, on two disks", nodes, fileSize)
-	floor := b.syncedCopies()
-	all, toReads, toWrites := []*series{reads, writes, floor}, []*series(nil), []*series{floor}
+	baseline := b.syncedCopies()
+	all, toReads, toWrites := []*series{reads, writes, baseline}, []*series(nil), []*series{baseline}
 	if b.Peers {
 		nginx, err := peers.StartNginx(ctx, contents)
 		if err != nil {
@@ -171,9 +169,9 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 		}
 		static := b.over("nginx", []string{nginx.Addr}, func(client, _ int) []byte { return render("GET", "/"+strconv.Itoa(client), "", nil) }, nil)
 		disk := b.writes("versitygw, posix on one disk, nothing synced", posix, fileSize)
-		static.beside, static.goal, disk.beside, disk.goal = "peer", goalFileReads, "peer", goalFileWrites
-		toReads, toWrites = []*series{static}, []*series{floor, disk}
-		all = []*series{reads, static, writes, floor, disk}
+		static.beside, disk.beside = "peer", "peer"
+		toReads, toWrites = []*series{static}, []*series{baseline, disk}
+		all = []*series{reads, static, writes, baseline, disk}
 	}
 	if err := b.interleave(ctx, all...); err != nil {
 		return err
@@ -186,7 +184,7 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 // syncedCopies returns the series of what no cluster on this disk can beat: each file is written to
 // three plain files, which are synced.
 func (b *bench) syncedCopies() *series {
-	return &series{name: "three plain synced copies", beside: "floor", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+	return &series{name: "three plain synced copies", beside: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		dir, err := os.MkdirTemp(b.Dir, "copies-")
 		if err != nil {
 			return loadgen.Outcome{}, err
@@ -344,10 +342,10 @@ func (b *bench) small(ctx context.Context, nodes *endpoint) error {
 // steadily puts small files at the rate of smallMinute.
 func (b *bench) steadily(ctx context.Context, nodes *endpoint, d time.Duration) (loadgen.Outcome, error) {
 	const clients = 16
-	conns, parcels := make([]*conn, clients), make([]parcel, clients)
-	for i := range conns {
-		conns[i], parcels[i] = &conn{addr: nodes.addrs[i%len(nodes.addrs)]}, newParcel(smallSize)
-		defer conns[i].close()
+	conns, parcels := connect(clients, nodes.addrs), make([]parcel, clients)
+	defer conns.close()
+	for i := range parcels {
+		parcels[i] = newParcel(smallSize)
 	}
 	begun := time.Now()
 	o, err := loadgen.Loop(ctx, clients, d, func(ctx context.Context, client, n int) error {
@@ -377,21 +375,17 @@ func (b *bench) list(ctx context.Context, nodes *endpoint) error {
 		return err
 	}
 	var made atomic.Int64
-	full := errors.New("all keys are there")
-	conns := make([]*conn, b.Clients)
-	for i := range conns {
-		conns[i] = &conn{addr: nodes.addrs[i%len(nodes.addrs)]}
-		defer conns[i].close()
-	}
+	conns := connect(b.Clients, nodes.addrs)
+	defer conns.close()
 	o, err := loadgen.Loop(ctx, b.Clients, time.Hour, func(_ context.Context, client, _ int) error {
 		n := made.Add(1)
 		if n >= int64(b.Keys) {
-			return full
+			return errEnough
 		}
 		_, err := conns[client].call(nodes.request("PUT", fmt.Sprintf("%s/album/%06d.jpg", many, n), 0, map[string]string{"X-Amz-Copy-Source": many + "/0"}))
 		return err
 	})
-	if !errors.Is(err, full) {
+	if !errors.Is(err, errEnough) {
 		return err
 	}
 	b.report.add(Line{What: "copies of an object", Value: o.PerSecond, Unit: "1/s", P50: o.Latency.P50, P99: o.Latency.P99})

@@ -39,11 +39,10 @@ func (b *bench) idle(ctx context.Context) error {
 			return err
 		}
 		percent := 100 * (after.cpu - before[i].cpu) / idlePeriod.Seconds()
-		b.report.add(Line{What: fmt.Sprintf("idle CPU of node %d", n.Index), Value: percent, Unit: "% of a core",
-			Goal: fmt.Sprintf("<= %g", goalIdleCPU), Met: percent <= goalIdleCPU, Note: "over " + idlePeriod.String()})
+		b.report.add(Line{What: fmt.Sprintf("idle CPU of node %d", n.Index), Value: percent, Unit: "% of a core", Note: "over " + idlePeriod.String()})
 		memory := float64(after.resident) / (1 << 20)
 		b.report.add(Line{What: fmt.Sprintf("memory of node %d", n.Index), Value: memory, Unit: "MiB",
-			Goal: fmt.Sprintf("<= %d", goalMemory), Met: memory <= goalMemory, Note: fmt.Sprintf("resident, after the load; %d of it pages of files", after.files>>20)})
+			Note: fmt.Sprintf("resident, after the load; %d of it pages of files", after.files>>20)})
 	}
 	return nil
 }

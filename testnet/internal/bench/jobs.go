@@ -16,7 +16,6 @@ const (
 	workers  = 16
 	wakes    = 200 // jobs that a waiting worker gets
 	payload  = `{"picture":"a name of some length","sizes":[320,640,1280]}`
-	goalJobs = 0.5 // of a table in PostgreSQL on one disk
 	goalWake = 20 * time.Millisecond
 )
 
@@ -29,11 +28,8 @@ func (b *bench) jobs(ctx context.Context) error {
 	}
 	owner := people[0]
 	done := &series{name: fmt.Sprintf("jobs added, leased and completed by %d workers", workers), run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
-		conns := make([]*conn, workers)
-		for i := range conns {
-			conns[i] = &conn{addr: b.addrs()[i%len(b.Nodes)]}
-			defer conns[i].close()
-		}
+		conns := connect(workers, b.addrs())
+		defer conns.close()
 		return loadgen.Loop(ctx, workers, d, func(_ context.Context, worker, _ int) error { return doJob(conns[worker], owner.Token) })
 	}}
 	beside, err := b.table(ctx)
@@ -80,7 +76,7 @@ func (b *bench) table(ctx context.Context) ([]*series, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []*series{{name: "a table in PostgreSQL, FOR UPDATE SKIP LOCKED", beside: "peer", goal: goalJobs, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+	return []*series{{name: "a table in PostgreSQL, FOR UPDATE SKIP LOCKED", beside: "peer", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		return loadgen.Loop(ctx, workers, d, func(ctx context.Context, _, _ int) error { return doRow(ctx, table) })
 	}}}, nil
 }

@@ -51,11 +51,10 @@ func (b *bench) puts() []*series {
 	})
 }
 
-// lists returns what posts to the homes of readers, reads of these homes, and their mixture are
-// compared with.
-func (b *bench) lists(people int) (posts, homes, both []*series) {
+// lists returns what posts to the homes of readers, and reads of these homes, are compared with.
+func (b *bench) lists(people int) (posts, homes []*series) {
 	if b.homes == nil {
-		return nil, nil, nil
+		return nil, nil
 	}
 	post := func(ctx context.Context, client, n int) error {
 		readers := make([]int, degree)
@@ -68,12 +67,6 @@ func (b *bench) lists(people int) (posts, homes, both []*series) {
 		_, err := b.homes.Home(ctx, client, page)
 		return err
 	}
-	return b.peer(fmt.Sprintf("a row in PostgreSQL and %d lists in Redis", degree), goalLists, post),
-		b.peer("a list in Redis and 40 rows in PostgreSQL", goalShown, read),
-		b.peer("the same mixture in PostgreSQL and Redis", 0, func(ctx context.Context, client, n int) error {
-			if writes(client, n) {
-				return post(ctx, client, n)
-			}
-			return read(ctx, client, n)
-		})
+	return b.peer(fmt.Sprintf("a row in PostgreSQL and %d lists in Redis", degree), 0, post),
+		b.peer("a list in Redis and 40 rows in PostgreSQL", 0, read)
 }

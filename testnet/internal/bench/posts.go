@@ -1,17 +1,11 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"math"
-	"net/http"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
@@ -20,58 +14,42 @@ import (
 	"grapevine/node/ops/loadgen"
 )
 
-// posting is a series of posts, and what they cost. A round lasts until the nodes are calm
-// again, so that work which they put off is counted, and does not slow down what is measured next.
-type posting struct {
-	*series
-	cpu       []float64 // ms for a post, on all nodes together, by round
-	sustained []float64 // posts a second, until they were in the homes and in the search index
-}
-
 func (b *bench) posts(name string, clients int, people []person) *series {
 	return overMany(name, clients, b.addrs(), by(people, writePost), b.copied)
 }
 
-func (b *bench) posting(s *series) *posting {
-	p, accept := &posting{series: s}, s.run
-	p.run = func(ctx context.Context, d time.Duration) (o loadgen.Outcome, err error) {
-		before, err := b.calm(ctx, 0)
-		if err != nil {
-			return o, err
-		}
-		begun := time.Now()
-		if o, err = accept(ctx, d); err != nil {
-			return o, err
-		}
-		if err := b.settled(ctx); err != nil {
-			return o, err
-		}
-		posts, took := float64(max(o.Latency.Count, 1)), time.Since(begun)
-		after, err := b.quiet(ctx, min(d, tidyTime))
-		p.cpu, p.sustained = append(p.cpu, 1000*(after-before)/posts), append(p.sustained, posts/took.Seconds())
-		return o, err
+// durable measures posts that nobody follows on every cluster. A single cluster is compared with
+// Badger alone.
+func (b *bench) durable(ctx context.Context) error {
+	var all []*costed
+	for _, t := range b.targets {
+		all = append(all, t.costed(b.over(b.label("posts", t), t.addrs(), by(t.people, writePost), b.copied)))
 	}
-	return p
-}
-
-func (p *posting) cost(goal float64) Line {
-	ms := loadgen.Median(p.cpu)
-	return Line{What: "  CPU time of a post, all nodes", Value: ms, Unit: "ms", Goal: fmt.Sprintf("<= %g", goal), Met: ms <= goal}
+	var others []*series
+	if len(all) == 1 {
+		others = append(others, b.engine("Badger, one group-committed post a commit", grouped), b.engine("Badger, one synced transaction a post", bare))
+	}
+	if err := b.compare(ctx, all, append(others, b.puts()...)...); err != nil {
+		return err
+	}
+	fewest := float64(b.fewest.Load())
+	b.report.add(Line{What: "durable copies, fewest", Value: fewest, Unit: "copies",
+		Goal: fmt.Sprintf(">= %d", goalCopies), Met: fewest >= goalCopies})
+	return nil
 }
 
 // extremes measures the posts of a lone client, and of more clients than a node serves at
 // once.
 func (b *bench) extremes(ctx context.Context) error {
-	lone := b.posting(b.posts("posts of one client", 1, b.people))
-	floor := b.engine("a round trip, and a synced write on two disks", b.twice)
-	floor.goal = goalLone
+	lone := b.costed(b.posts("posts of one client", 1, b.people))
+	baseline := b.engine("a round trip, and a synced write on two disks", b.twice)
 	reads := overMany("  reads of home by one more client", 1, b.addrs(), by(b.people, readHome), nil)
-	many, most := b.posting(b.posts("posts of 256 clients", 256, b.people)), b.posting(b.posts("posts of 1000 clients", 1000, b.people).with(reads))
-	if err := b.interleave(ctx, lone.series, floor, many.series, most.series); err != nil {
+	many, most := b.costed(b.posts("posts of 256 clients", 256, b.people)), b.costed(b.posts("posts of 1000 clients", 1000, b.people).with(reads))
+	if err := b.interleave(ctx, lone.series, baseline, many.series, most.series); err != nil {
 		return err
 	}
-	b.report.rates(lone.series, floor)
-	b.report.add(lone.cost(goalLoneCPU))
+	b.report.rates(lone.series, baseline)
+	b.report.add(lone.cost())
 	refused := 0
 	for _, s := range []*series{many.series, most.series, reads} {
 		b.report.rates(s)
@@ -88,7 +66,7 @@ func (b *bench) flood(ctx context.Context) error {
 		return overMany(fmt.Sprintf("posts of %d clients, to one node", clients), clients, one, by(b.people, writePost), b.copied)
 	}
 	reads := overMany("  reads of a post by one more client", 1, one, by(b.people, readPost), nil)
-	few, many := b.posting(posts(b.Clients)), b.posting(posts(tooMany).with(reads))
+	few, many := b.costed(posts(b.Clients)), b.costed(posts(tooMany).with(reads))
 	if err := b.interleave(ctx, few.series, many.series); err != nil {
 		return err
 	}
@@ -96,8 +74,7 @@ func (b *bench) flood(ctx context.Context) error {
 		b.report.rates(s)
 	}
 	kept := loadgen.Median(many.sustained) / loadgen.Median(few.sustained)
-	b.report.add(Line{What: "  posts in the flood", Value: kept, Unit: "times as many", Goal: atLeast(goalFlood), Met: kept >= goalFlood,
-		Note: "until they could be searched"})
+	b.report.add(Line{What: "  posts in the flood", Value: kept, Unit: "times as many", Note: "until they could be searched"})
 	return nil
 }
 
@@ -127,7 +104,7 @@ func (b *bench) twice(ctx context.Context, dir string, d time.Duration, _ int) (
 		}
 		defer func() { err = errors.Join(err, disks[i].Close()) }()
 	}
-	c, request := &conn{addr: b.floors[0].addr}, render("GET", "/stored", "", nil)
+	c, request := &conn{addr: b.baselines[0].addr}, render("GET", "/stored", "", nil)
 	defer c.close()
 	return commits(ctx, d, 1, func(post rows) error {
 		_, err := c.call(request)
@@ -137,91 +114,4 @@ func (b *bench) twice(ctx context.Context, dir string, d time.Duration, _ int) (
 		}
 		return errors.Join(err, both.Wait())
 	})
-}
-
-// settled waits until no node has changes left to fan out or to index.
-func (b *bench) settled(ctx context.Context) error {
-	for _, n := range b.Nodes {
-		for {
-			left, err := pending(ctx, n.URL())
-			if err != nil {
-				return fmt.Errorf("what node %d has to do: %w", n.Index, err)
-			}
-			if left == 0 {
-				break
-			}
-			if err := loadgen.Pause(ctx, 200*time.Millisecond); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-const (
-	// tidyTime is how long after a write nodes prune their logs, and reviewTime how long after a
-	// follow they compare it with its mirror.
-	tidyTime, reviewTime = 3 * time.Second, 10 * time.Second
-	// calmShare is the part of a core that a calm node uses at most, over calmStep.
-	calmShare, calmStep = 0.1, 500 * time.Millisecond
-	// calmPatience bounds the wait for nodes that have other work.
-	calmPatience = 30 * time.Second
-)
-
-// calm waits until the nodes have settled, and then been calm for a time. It returns the seconds
-// of CPU time that they had used when they became so.
-func (b *bench) calm(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
-	if err := b.settled(ctx); err != nil {
-		return 0, err
-	}
-	return b.quiet(ctx, lasting)
-}
-
-// quiet is calm for nodes that have settled. Asking them again would cost as much as dozens of posts.
-func (b *bench) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
-	begun := time.Now()
-	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, calmStep) {
-		var now float64
-		for _, n := range b.Nodes {
-			used, err := usageOf(n.PID)
-			if err != nil {
-				return 0, err
-			}
-			now += used.cpu
-		}
-		if now-last > calmShare*calmStep.Seconds()*float64(len(b.Nodes)) {
-			cpu, since = now, time.Now()
-		}
-		if last = now; time.Since(since) >= lasting || time.Since(begun) > calmPatience {
-			break
-		}
-	}
-	return cpu, err
-}
-
-// backlogs are the metrics that count changes which a node has not processed yet.
-var backlogs = []string{"grapevine_fanout_pending_changes", "grapevine_search_lag_changes"}
-
-// pending returns the sum of the backlogs of a node.
-func pending(ctx context.Context, url string) (sum float64, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
-	if err != nil {
-		return 0, err
-	}
-	request.Header.Set("Accept-Encoding", "identity") // what it costs the node is counted with the posts
-	reply, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return 0, err
-	}
-	defer reply.Body.Close()
-	lines, found := bufio.NewScanner(io.LimitReader(reply.Body, 8<<20)), 0
-	for lines.Scan() {
-		if name, value, _ := strings.Cut(lines.Text(), " "); slices.Contains(backlogs, name) {
-			n, err := strconv.ParseFloat(value, 64)
-			if sum, found = sum+n, found+1; err != nil || found == len(backlogs) {
-				return sum, err
-			}
-		}
-	}
-	return 0, fmt.Errorf("%s: not all of %s (%w)", reply.Status, backlogs, lines.Err())
 }

@@ -3,6 +3,8 @@ package bench
 import (
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -16,7 +18,7 @@ type Line struct {
 	Unit  string        `json:"unit"`
 	P50   time.Duration `json:"p50_ns,omitempty"`
 	P99   time.Duration `json:"p99_ns,omitempty"`
-	Ratio float64       `json:"ratio,omitempty"` // to the floor that Of names
+	Ratio float64       `json:"ratio,omitempty"` // of this line to the one that Of names; for a baseline or peer, the reverse
 	Of    string        `json:"of,omitempty"`
 	Goal  string        `json:"goal,omitempty"`
 	Met   bool          `json:"met"` // true where there is no goal
@@ -60,6 +62,35 @@ func (r *Report) rates(s *series, others ...*series) {
 	}
 }
 
+// clusters appends the same measurement of each cluster. Its rate and its cost are compared with
+// those of the first, round by round.
+func (r *Report) clusters(all []*costed, others ...*series) {
+	first := all[0]
+	for _, c := range all {
+		rate, cost := len(r.Lines), c.cost()
+		r.rates(c.series, others...)
+		if c != first {
+			r.Lines[rate].relate(first.name, c.rounds(perSecond), first.rounds(perSecond))
+			cost.relate(first.name, c.cpu, first.cpu)
+		}
+		r.add(cost)
+	}
+}
+
+// relate sets the ratio of a line to the median of those of each round, and notes their range.
+func (l *Line) relate(of string, own, other []float64) {
+	var ratios []float64
+	for i := range own {
+		if other[i] > 0 { // a very short round may cost less than the kernel can count
+			ratios = append(ratios, own[i]/other[i])
+		}
+	}
+	if len(ratios) > 0 {
+		l.Ratio, l.Of = loadgen.Median(ratios), of
+		l.Note = strings.TrimSuffix(fmt.Sprintf("of the first; %.2f to %.2f by round; %s", slices.Min(ratios), slices.Max(ratios), l.Note), "; ")
+	}
+}
+
 func atLeast(goal float64) string {
 	if goal == 0 {
 		return ""
@@ -80,7 +111,7 @@ func (r Report) Met() bool {
 // Print writes the report for people.
 func (r Report) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "MEASURED\tVALUE\tUNIT\tP50\tP99\tOF FLOOR\tGOAL\tNOTE")
+	fmt.Fprintln(t, "MEASURED\tVALUE\tUNIT\tP50\tP99\tRATIO\tGOAL\tNOTE")
 	for _, l := range r.Lines {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
 			l.What, number(l.Value), l.Unit, span(l.P50), span(l.P99), ratio(l.Ratio), goal(l), l.Note)

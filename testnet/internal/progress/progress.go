@@ -24,7 +24,7 @@ type Meter interface {
 // bar shows the rate. With a total of 0 nothing is shown.
 func New(out *os.File, what string, total int) Meter {
 	if total == 0 {
-		return silent{}
+		return Silent{}
 	}
 	if !term.IsTerminal(int(out.Fd())) {
 		return newPlain(out, what, total, time.Now)
@@ -41,10 +41,14 @@ func New(out *os.File, what string, total int) Meter {
 	), out}
 }
 
-type silent struct{}
+// Silent is a Meter that shows nothing.
+type Silent struct{}
 
-func (silent) Add(int) {}
-func (silent) Done()   {}
+// Add implements Meter.
+func (Silent) Add(int) {}
+
+// Done implements Meter.
+func (Silent) Done() {}
 
 type bar struct {
 	*progressbar.ProgressBar

@@ -22,7 +22,7 @@ import (
 )
 
 // A post is four rows in a node's engine: the post, its entries in the author's index and
-// in the author's home timeline, and the log entry of the write. The storage floors
+// in the author's home timeline, and the log entry of the write. The storage baselines
 // commit as many rows of about the same size.
 const (
 	rowsPerPost = 4
@@ -113,7 +113,7 @@ func bare(ctx context.Context, dir string, d time.Duration, writers int) (o load
 	return commits(ctx, d, writers, func(post rows) error { return commit(db, post) })
 }
 
-// Serve is the HTTP floor, which runs in its own process. GET /stored returns the bytes
+// Serve is the HTTP baseline, which runs in its own process. GET /stored returns the bytes
 // that were put there, and GET /page encodes the page that was put there for every
 // request. Serve prints its address to out and returns when in ends, which also happens
 // when the parent process is gone.
@@ -122,7 +122,7 @@ func Serve(in io.Reader, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Handler: floorHandler(), ReadHeaderTimeout: callTimeout}
+	server := &http.Server{Handler: baselineHandler(), ReadHeaderTimeout: callTimeout}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
 	fmt.Fprintln(out, listener.Addr())
@@ -134,7 +134,7 @@ func Serve(in io.Reader, out io.Writer) error {
 	return err
 }
 
-func floorHandler() http.Handler {
+func baselineHandler() http.Handler {
 	var stored atomic.Pointer[[]byte]
 	var page atomic.Pointer[social.Page[social.Post]]
 	mux := http.NewServeMux()
@@ -165,15 +165,15 @@ func floorHandler() http.Handler {
 	return mux
 }
 
-// floorProcess is a running Serve.
-type floorProcess struct {
+// baselineProcess is a running Serve.
+type baselineProcess struct {
 	addr string
 	cmd  *exec.Cmd
 	in   io.Closer
 }
 
-// startFloor runs this program again with the arguments that make it call Serve.
-func startFloor(args []string) (*floorProcess, error) {
+// startBaseline runs this program again with the arguments that make it call Serve.
+func startBaseline(args []string) (*baselineProcess, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -191,23 +191,23 @@ func startFloor(args []string) (*floorProcess, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
-	f := &floorProcess{cmd: cmd, in: in}
+	f := &baselineProcess{cmd: cmd, in: in}
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("bench: floor did not start: %w", err), f.close())
+		return nil, errors.Join(fmt.Errorf("bench: baseline did not start: %w", err), f.close())
 	}
 	f.addr = strings.TrimSpace(line)
 	return f, nil
 }
 
-// put stores the body that the floor serves at a path.
-func (f *floorProcess) put(path string, body []byte) error {
+// put stores the body that the baseline serves at a path.
+func (f *baselineProcess) put(path string, body []byte) error {
 	c := &conn{addr: f.addr}
 	defer c.close()
 	_, err := c.call(render("PUT", path, "", body))
 	return err
 }
 
-func (f *floorProcess) close() error {
+func (f *baselineProcess) close() error {
 	return errors.Join(f.in.Close(), f.cmd.Wait())
 }

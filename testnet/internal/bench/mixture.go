@@ -1,0 +1,171 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/node/ops/loadgen"
+)
+
+// kind is a kind of request in the ordinary mixture.
+type kind struct {
+	name    string
+	share   int // of 100 requests
+	request func(*visit) []byte
+	creates bool // the reply is a new post
+	least   int  // items that a reply has once the population is loaded; 0 if it is no list
+}
+
+// pageSize is the length of the lists that the mixture asks for.
+const pageSize = 20
+
+// ordinary returns the ordinary mixture, in the API under /v1. Reads come before writes, so that
+// each kind alone can be measured on the same data.
+func ordinary() []kind {
+	limit := "limit=" + strconv.Itoa(pageSize)
+	return []kind{
+		{name: "home", share: 60, least: pageSize, request: func(v *visit) []byte {
+			return v.request("GET", "/v1/timelines/home?"+limit, nil)
+		}},
+		{name: "a post", share: 10, request: func(v *visit) []byte {
+			return v.request("GET", "/v1/posts/"+v.post(), nil)
+		}},
+		{name: "notifications", share: 8, least: 1, request: func(v *visit) []byte {
+			return v.request("GET", "/v1/notifications?"+limit, nil)
+		}},
+		{name: "a profile's posts", share: 8, least: 1, request: func(v *visit) []byte {
+			return v.request("GET", "/v1/users/"+v.friend().ID+"/posts?"+limit, nil)
+		}},
+		{name: "search", share: 2, least: 1, request: func(v *visit) []byte {
+			return v.request("GET", "/v1/search?q="+url.QueryEscape(v.query())+"&"+limit, nil)
+		}},
+		{name: "liking", share: 6, request: like},
+		{name: "posting", share: 6, creates: true, request: publish},
+	}
+}
+
+func like(v *visit) []byte { return v.request("PUT", "/v1/posts/"+v.post()+"/like", nil) }
+
+func publish(v *visit) []byte {
+	return v.request("POST", "/v1/posts", []byte(`{"text":"`+v.text()+`"}`))
+}
+
+// draw picks one of kinds, by their shares.
+func draw(kinds []kind, random *rand.Rand) kind {
+	total := 0
+	for _, k := range kinds {
+		total += k.share
+	}
+	i := 0
+	for n := random.IntN(total); n >= kinds[i].share; i++ {
+		n -= kinds[i].share
+	}
+	return kinds[i]
+}
+
+// mixture measures the ordinary mixture on every cluster.
+func (b *bench) mixture(ctx context.Context) error {
+	return b.mix(ctx, "ordinary mixture", ordinary()...)
+}
+
+// kinds measures each kind of request of the mixture alone.
+func (b *bench) kinds(ctx context.Context) error {
+	for _, k := range ordinary() {
+		if err := b.mix(ctx, k.name+" alone", k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mix measures a mixture of requests on every cluster, by turns, after a turn that warms the caches.
+func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
+	if b.population == nil {
+		b.report.add(Line{What: "accounts of the mixture", Value: accounts, Unit: "accounts",
+			Note: fmt.Sprintf("%d follows each, from %s", followsEach, cmp.Or(b.Graph.Source, "a generated graph"))})
+	}
+	var all []*costed
+	for _, t := range b.targets {
+		if err := b.populate(ctx, t); err != nil {
+			return fmt.Errorf("load %s: %w", t.Name, err)
+		}
+		s := &series{name: b.label(name, t), run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+			return t.population.send(ctx, t.addrs(), b.Clients, d, 0, kinds)
+		}}
+		if _, err := s.run(ctx, b.Duration/2); err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		if _, err := t.awaitIdle(ctx, 0); err != nil {
+			return err
+		}
+		all = append(all, t.costed(s))
+	}
+	return b.compare(ctx, all)
+}
+
+// visit makes the random choices for the requests of one client.
+type visit struct {
+	*population
+	random *rand.Rand
+	words  *rand.Zipf
+	user   int // who sends the next request
+}
+
+const (
+	vocabulary, commonWords, hashtags = 10_000, 20, 50
+	wordsPerPost                      = 18
+)
+
+func (p *population) visit(random *rand.Rand) *visit {
+	return &visit{population: p, random: random, words: rand.NewZipf(random, 1.1, 10, vocabulary-1)}
+}
+
+func (v *visit) request(method, path string, body []byte) []byte {
+	return withHeader(render(method, path, v.members[v.user].Token, body), "Accept-Encoding", "gzip")
+}
+
+// friend returns somebody whom the user follows.
+func (v *visit) friend() *member {
+	follows := v.members[v.user].follows
+	return &v.members[follows[v.random.IntN(len(follows))]]
+}
+
+// post returns the id of a recent post of a friend.
+func (v *visit) post() string {
+	posts := v.friend().posts
+	return posts[v.random.IntN(len(posts))]
+}
+
+// text returns that of a new post. It has a hashtag, and one in three mentions a friend.
+func (v *visit) text() string {
+	var b strings.Builder
+	if v.random.IntN(3) == 0 {
+		b.WriteString("@" + v.friend().name + " ")
+	}
+	for range wordsPerPost {
+		b.WriteString(word(int(v.words.Uint64())) + " ")
+	}
+	return b.String() + "#" + word(vocabulary+v.random.IntN(hashtags))
+}
+
+// query returns two different common words.
+func (v *visit) query() string {
+	first := v.random.IntN(commonWords)
+	return word(first) + " " + word((first+1+v.random.IntN(commonWords-1))%commonWords)
+}
+
+// word returns the n-th word of an invented language.
+func word(n int) string {
+	const consonants, vowels = "bdfgklmnprtvz", "aou"
+	var b []byte
+	for n += len(consonants) * len(vowels); n > 0; n /= len(consonants) * len(vowels) {
+		b = append(b, consonants[n%len(consonants)], vowels[n/len(consonants)%len(vowels)])
+	}
+	return string(b)
+}

@@ -1,0 +1,164 @@
+package bench
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/node/ops/loadgen"
+	"grapevine/testnet/internal/dataset"
+	"grapevine/testnet/internal/load"
+	"grapevine/testnet/internal/progress"
+)
+
+// The size of the population of the ordinary mixture.
+const (
+	accounts, followsEach = 400, 45
+	// recent is how many posts and likes each account begins with, and how many of its newest posts
+	// others read and like.
+	recent = 10
+)
+
+// population is the accounts that send the ordinary mixture to one cluster.
+type population struct {
+	members []member
+	turns   uint64 // seeds the next one, so that all clusters get the same sequence of choices
+}
+
+type member struct {
+	load.Account
+	name    string
+	follows []int    // indices of members
+	posts   []string // the recent ones
+}
+
+// populate gives a cluster its population, unless it has one.
+func (b *bench) populate(ctx context.Context, t *target) (err error) {
+	if t.population != nil {
+		return nil
+	}
+	b.Say(fmt.Sprintf("%s: load %d accounts with %d follows, %d posts and %[4]d likes each", t.Name, accounts, followsEach, recent))
+	if t.population, err = b.enrol(ctx, t, dataset.Circle(b.Graph, unique("mix"), accounts, followsEach)); err != nil {
+		return err
+	}
+	for _, k := range []kind{{share: 1, request: publish, creates: true}, {share: 1, request: like}} {
+		if err := t.settled(ctx); err != nil {
+			return err
+		}
+		if _, err := t.population.send(ctx, t.addrs(), b.Clients, time.Hour, recent*len(t.population.members), []kind{k}); err != nil {
+			return err
+		}
+	}
+	if _, err := t.awaitIdle(ctx, min(2*b.Duration, reviewTime)); err != nil {
+		return err
+	}
+	return t.population.verify(t.addrs()[0], ordinary())
+}
+
+// enrol loads accounts and their follows, and logs them in.
+func (b *bench) enrol(ctx context.Context, t *target, d *dataset.Dataset) (*population, error) {
+	dir, err := os.MkdirTemp(b.Dir, "journal-") // apart from the journals that `testnet check` verifies
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	journal, err := load.OpenJournal(dir, d)
+	if err != nil {
+		return nil, err
+	}
+	defer journal.Close()
+	cfg := load.Config{Nodes: t.nodes, Journal: journal, Data: d, Meter: func(string, int) load.Meter { return progress.Silent{} }}
+	if _, err := load.InBulk(ctx, cfg, t.Operator); err != nil {
+		return nil, err
+	}
+	p := &population{members: make([]member, len(d.Users))}
+	for _, f := range d.Follows {
+		p.members[f.From].follows = append(p.members[f.From].follows, f.To)
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(8)
+	for i, u := range d.Users {
+		p.members[i].name = u.Username
+		group.Go(func() (err error) {
+			p.members[i].Account, err = load.LogIn(ctx, t.nodes, u.Username, d.Password(i))
+			return err
+		})
+	}
+	return p, group.Wait()
+}
+
+// errEnough ends a loop that has sent all its requests.
+var errEnough = errors.New("all requests were sent")
+
+// send lets clients send a mixture of requests for the duration d. Each request is that of a random
+// member; if count is positive, the members take turns instead, until they have sent so many. New
+// posts are read and liked from the next call on, when all nodes have them.
+func (p *population) send(ctx context.Context, addrs []string, clients int, d time.Duration, count int, kinds []kind) (loadgen.Outcome, error) {
+	type created struct {
+		user int
+		id   string
+	}
+	conns, visits, news := connect(clients, addrs), make([]*visit, clients), make([][]created, clients)
+	defer conns.close()
+	p.turns++
+	for i := range visits {
+		visits[i] = p.visit(rand.New(rand.NewPCG(p.turns, uint64(i))))
+	}
+	var sent atomic.Int64
+	o, err := loadgen.Loop(ctx, clients, d, func(_ context.Context, client, _ int) error {
+		v := visits[client]
+		if n := int(sent.Add(1)); count == 0 {
+			v.user = v.random.IntN(len(p.members))
+		} else if v.user = n % len(p.members); n > count {
+			return errEnough
+		}
+		k := draw(kinds, v.random)
+		_, err := conns[client].call(k.request(v))
+		if err == nil && k.creates {
+			var post struct{ ID string }
+			err = conns[client].decode(&post)
+			news[client] = append(news[client], created{v.user, post.ID})
+		}
+		return err
+	})
+	for _, posts := range news {
+		for _, post := range posts {
+			m := &p.members[post.user]
+			m.posts = append(m.posts[max(0, len(m.posts)+1-recent):], post.id)
+		}
+	}
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return o, err
+}
+
+// verify makes sure that lists are not cheap because they are empty.
+func (p *population) verify(addr string, kinds []kind) error {
+	c, v := &conn{addr: addr}, p.visit(rand.New(rand.NewPCG(0, 0)))
+	defer c.close()
+	for _, k := range kinds {
+		if k.least == 0 {
+			continue
+		}
+		var list struct{ Items []json.RawMessage }
+		_, err := c.call(k.request(v))
+		if err == nil {
+			err = c.decode(&list)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", k.name, err)
+		}
+		if len(list.Items) < k.least {
+			return fmt.Errorf("%s has %d items instead of at least %d", k.name, len(list.Items), k.least)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,162 @@
+package bench
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/node/ops/loadgen"
+)
+
+// target is a cluster that is being measured, with the accounts that were made on it.
+type target struct {
+	Cluster
+	nodes      *loadgen.Nodes
+	people     []person    // one for each client; nobody follows them
+	population *population // nil until the mixture needs it
+}
+
+func newTarget(c Cluster) *target {
+	t := &target{Cluster: c, nodes: loadgen.Connect(callTimeout)}
+	for _, n := range c.Nodes {
+		t.nodes.Set(n.Index, client.New(n.URL()))
+	}
+	return t
+}
+
+func (t *target) addrs() (out []string) {
+	for _, n := range t.Nodes {
+		out = append(out, n.Addr)
+	}
+	return out
+}
+
+// costed is a series of requests to a cluster, and what they cost. A round lasts until the nodes
+// are idle again, so that deferred work such as fan-out is counted, and does not slow down what is
+// measured next.
+type costed struct {
+	*series
+	cpu       []float64 // ms for a request, on all nodes together, by round
+	sustained []float64 // requests a second, until their posts were in the homes and in the search index
+}
+
+func (t *target) costed(s *series) *costed {
+	c, send := &costed{series: s}, s.run
+	c.run = func(ctx context.Context, d time.Duration) (o loadgen.Outcome, err error) {
+		before, err := t.awaitIdle(ctx, 0)
+		if err != nil {
+			return o, err
+		}
+		begun := time.Now()
+		if o, err = send(ctx, d); err != nil {
+			return o, err
+		}
+		if err := t.settled(ctx); err != nil {
+			return o, err
+		}
+		requests, took := float64(max(o.Latency.Count, 1)), time.Since(begun)
+		after, err := t.quiet(ctx, min(d, tidyTime))
+		c.cpu, c.sustained = append(c.cpu, 1000*(after-before)/requests), append(c.sustained, requests/took.Seconds())
+		return o, err
+	}
+	return c
+}
+
+func (c *costed) cost() Line {
+	return Line{What: "  CPU time of a request, all nodes", Value: loadgen.Median(c.cpu), Unit: "ms"}
+}
+
+// settled waits until no node has changes left to fan out or to index.
+func (t *target) settled(ctx context.Context) error {
+	for _, n := range t.Nodes {
+		for {
+			left, err := pending(ctx, n.URL())
+			if err != nil {
+				return fmt.Errorf("what node %d has to do: %w", n.Index, err)
+			}
+			if left == 0 {
+				break
+			}
+			if err := loadgen.Pause(ctx, 200*time.Millisecond); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+const (
+	// tidyTime is how long after a write nodes prune their logs, and reviewTime how long after a
+	// follow they compare it with its reverse index.
+	tidyTime, reviewTime = 3 * time.Second, 10 * time.Second
+	// idleShare is the part of a core that an idle node uses at most, over idleStep.
+	idleShare, idleStep = 0.05, 500 * time.Millisecond
+	// idlePatience bounds the wait for nodes that have other work.
+	idlePatience = 30 * time.Second
+)
+
+// awaitIdle waits until the nodes have settled, and then been idle for a time. It returns the seconds
+// of CPU time that they had used when they became so.
+func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
+	if err := t.settled(ctx); err != nil {
+		return 0, err
+	}
+	return t.quiet(ctx, lasting)
+}
+
+// quiet is awaitIdle for nodes that have settled. Asking them again would cost as much as dozens of posts.
+func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
+	begun := time.Now()
+	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, idleStep) {
+		var now float64
+		for _, n := range t.Nodes {
+			used, err := usageOf(n.PID)
+			if err != nil {
+				return 0, err
+			}
+			now += used.cpu
+		}
+		if now-last > idleShare*idleStep.Seconds()*float64(len(t.Nodes)) {
+			cpu, since = now, time.Now()
+		}
+		if last = now; time.Since(since) >= lasting || time.Since(begun) > idlePatience {
+			break
+		}
+	}
+	return cpu, err
+}
+
+// backlogs are the metrics that count changes which a node has not processed yet.
+var backlogs = []string{"grapevine_fanout_pending_changes", "grapevine_search_lag_changes"}
+
+// pending returns the sum of the backlogs of a node.
+func pending(ctx context.Context, url string) (sum float64, err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/metrics", nil)
+	if err != nil {
+		return 0, err
+	}
+	request.Header.Set("Accept-Encoding", "identity") // what it costs the node is counted with the posts
+	reply, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return 0, err
+	}
+	defer reply.Body.Close()
+	lines, found := bufio.NewScanner(io.LimitReader(reply.Body, 8<<20)), 0
+	for lines.Scan() {
+		if name, value, _ := strings.Cut(lines.Text(), " "); slices.Contains(backlogs, name) {
+			n, err := strconv.ParseFloat(value, 64)
+			if sum, found = sum+n, found+1; err != nil || found == len(backlogs) {
+				return sum, err
+			}
+		}
+	}
+	return 0, fmt.Errorf("%s: not all of %s (%w)", reply.Status, backlogs, lines.Err())
+}
