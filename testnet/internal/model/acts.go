@@ -21,7 +21,7 @@ var acts = []struct {
 	{12, (*Player).answers},
 	{12, follow},
 	{4, between("unfollow", (*client.Client).Unfollow, always, (*Model).unfollow)},
-	{5, between("befriend", befriend, unlessBarred, (*Model).befriend)},
+	{5, between("befriend", befriend, unlessBlocked, (*Model).befriend)},
 	{2, between("unfriend", (*client.Client).Unfriend, always, (*Model).unfriend)},
 	{1, (*Player).blocks},
 	{2, between("unblock", (*client.Client).UnblockUser, always, func(m *Model, u, o string) { delete(m.users[u].blocks, o) })},
@@ -92,14 +92,14 @@ func between(what string, call func(c *client.Client, ctx context.Context, ref, 
 
 func always(*Model, string, string) bool { return true }
 
-func unlessBarred(m *Model, user, other string) bool { return !m.barred(user, other) }
+func unlessBlocked(m *Model, user, other string) bool { return !m.blocked(user, other) }
 
 var befriend = func(c *client.Client, ctx context.Context, ref, other string) error {
 	_, err := c.Befriend(ctx, ref, other)
 	return err
 }
 
-var follow = between("follow", (*client.Client).Follow, unlessBarred, (*Model).apply)
+var follow = between("follow", (*client.Client).Follow, unlessBlocked, (*Model).apply)
 
 var block = between("block", (*client.Client).BlockUser, always, (*Model).block)
 
@@ -326,7 +326,7 @@ func (p *Player) onList(ctx context.Context, what, user string, allowed bool, ca
 }
 
 func (p *Player) putsOnList(ctx context.Context, user, other string) error {
-	return p.onList(ctx, "put on list", user, !p.Model.barred(user, other),
+	return p.onList(ctx, "put on list", user, !p.Model.blocked(user, other),
 		func(c *client.Client, id string) error { return c.AddToList(ctx, id, other) },
 		func(l *list) { l.members[other] = true })
 }

@@ -129,7 +129,7 @@ func (m *Model) publicReplies(id string) int {
 func (m *Model) shown(viewer string, users set) []string {
 	var ids []string
 	for id := range users {
-		if id == viewer || !m.barred(viewer, id) {
+		if id == viewer || !m.blocked(viewer, id) {
 			ids = append(ids, id)
 		}
 	}

@@ -43,7 +43,7 @@ func (m *Model) listed(owner string, l *list) []string {
 func (m *Model) heard(viewer, channel string) []string {
 	var out []string
 	for _, said := range slices.Backward(m.said[channel]) {
-		if !m.barred(viewer, said.author) && !m.withheld(viewer, said.author) && !m.users[viewer].mutes[said.author] {
+		if !m.blocked(viewer, said.author) && !m.withheld(viewer, said.author) && !m.users[viewer].mutes[said.author] {
 			out = append(out, said.text)
 		}
 	}

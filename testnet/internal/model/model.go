@@ -104,7 +104,7 @@ func (m *Model) readers(p social.Post) []string {
 	}
 	return m.those(func(u *user) bool {
 		talks := u.id == to.author || slices.Contains(to.mentions, u.id)
-		return slices.Contains(named, u.id) || talks && u.id != p.Author && !m.barred(p.Author, u.id)
+		return slices.Contains(named, u.id) || talks && u.id != p.Author && !m.blocked(p.Author, u.id)
 	})
 }
 
@@ -242,9 +242,9 @@ func (m *Model) unfriend(user, other string) {
 	}
 }
 
-// barred reports whether either of two users blocks the other. It is false for an
+// blocked reports whether either of two users blocks the other. It is false for an
 // anonymous viewer.
-func (m *Model) barred(a, b string) bool {
+func (m *Model) blocked(a, b string) bool {
 	ua, ub := m.users[a], m.users[b]
 	return ua != nil && ub != nil && (ua.blocks[b] || ub.blocks[a])
 }
@@ -261,7 +261,7 @@ func (m *Model) written(id string) *post {
 // sees reports whether a viewer, "" for an anonymous one, may see a post.
 func (m *Model) sees(viewer, id string) bool {
 	p := m.posts[id]
-	if p == nil || viewer != p.author && m.barred(viewer, p.author) || m.withheld(viewer, p.author) {
+	if p == nil || viewer != p.author && m.blocked(viewer, p.author) || m.withheld(viewer, p.author) {
 		return false
 	}
 	if p.repostOf != "" && !m.sees(viewer, p.repostOf) {

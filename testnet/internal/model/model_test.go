@@ -13,7 +13,7 @@ import (
 	"grapevine/testnet/internal/nodetest"
 )
 
-// pushLimits are assigned to the seeds in turn. With 2, an account becomes broad with its
+// pushLimits are assigned to the seeds in turn. With 2, an account becomes high-follower with its
 // third follower, so that its posts are no longer fanned out.
 var pushLimits = []int{0, 2}
 

@@ -16,8 +16,8 @@ const (
 	// settleTime is the time within which a cluster without faults must settle.
 	settleTime = 3 * time.Minute
 	settlePoll = 500 * time.Millisecond
-	// calmDelay is the maximum delay of a message meanwhile.
-	calmDelay = 20 * time.Millisecond
+	// healedDelay is the maximum delay of a message meanwhile.
+	healedDelay = 20 * time.Millisecond
 )
 
 func (w *world) quiet(a Act) { time.Sleep(time.Duration(max(a.N, 0)) * time.Second) }
@@ -26,7 +26,7 @@ func (w *world) quiet(a Act) { time.Sleep(time.Duration(max(a.N, 0)) * time.Seco
 // settled, and compares it with what was promised.
 func (w *world) check(Act) {
 	w.heal(Act{})
-	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: calmDelay})
+	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: healedDelay})
 	defer func() { w.net.SetAll(w.options.Conditions()) }()
 	for _, p := range w.peers {
 		p.disk.Fill(false)

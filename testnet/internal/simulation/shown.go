@@ -70,9 +70,9 @@ func (w *world) partitionOf(s store.Slot) store.Partition {
 	return store.Partition(s >> (16 - partitionBits))
 }
 
-// calmBefore is how long the network must have been without faults, and all other nodes
+// stableBefore is how long the network must have been without faults, and all other nodes
 // up, before a new node must answer with complete data.
-const calmBefore = 5 * time.Second
+const stableBefore = 5 * time.Second
 
 // young reports whether a node has started within the last second.
 func (p *peer) young() bool {
@@ -85,13 +85,13 @@ func (p *peer) young() bool {
 func (w *world) lookAtYoung() {
 	for _, p := range w.peers {
 		n, _ := p.running()
-		if n == nil || !p.young() || !w.calmFor(p) {
+		if n == nil || !p.young() || !w.stableFor(p) {
 			continue
 		}
 		for i := range rows {
 			k := key(i + 1)
 			found, err := n.Store().GetMany(context.Background(), []store.Key{k})
-			if err != nil || !w.calmFor(p) {
+			if err != nil || !w.stableFor(p) {
 				continue
 			}
 			if lost := w.ledger.secured(k, found[0]); lost != nil {
@@ -101,13 +101,13 @@ func (w *world) lookAtYoung() {
 	}
 }
 
-// calmFor reports whether a node has been able to reach all others for calmBefore.
-func (w *world) calmFor(p *peer) bool {
-	if w.faulty || time.Since(w.disturbed) < calmBefore {
+// stableFor reports whether a node has been able to reach all others for stableBefore.
+func (w *world) stableFor(p *peer) bool {
+	if w.faulty || time.Since(w.disturbed) < stableBefore {
 		return false
 	}
 	for _, o := range w.peers {
-		if _, life := o.running(); o != p && !o.gone && (life == nil || time.Since(life.began) < calmBefore) {
+		if _, life := o.running(); o != p && !o.gone && (life == nil || time.Since(life.began) < stableBefore) {
 			return false
 		}
 	}

@@ -25,13 +25,13 @@ const pairs = 4
 
 // news records what was done with features that only the later build has.
 type news struct {
-	sights  []sight
-	refused int // acts that were refused, with a reason
+	expected []expectation
+	refused  int // acts that were refused, with a reason
 }
 
-// sight is a result that every node must show a user in the end: an answer that contains
+// expectation is a result that every node must show a user in the end: an answer that contains
 // text.
-type sight struct {
+type expectation struct {
 	what string
 	user load.Account
 	look func(context.Context, *client.Client) (any, error)
@@ -198,14 +198,14 @@ func (n *novelty) do(at *loadgen.Node, who *guest, what string, act func(*client
 }
 
 func (n *novelty) expect(what string, who *guest, text string, look func(context.Context, *client.Client) (any, error)) {
-	n.news.sights = append(n.news.sights, sight{what, who.Account, look, text})
+	n.news.expected = append(n.news.expected, expectation{what, who.Account, look, text})
 }
 
 // whole waits until every node shows all expected results of the later build's features.
 func (u *upgrade) whole(ctx context.Context) {
 	deadline := time.Now().Add(consequencesWithin)
 	for _, at := range u.load.nodes.All() {
-		for _, s := range u.news.sights {
+		for _, s := range u.news.expected {
 			err := u.rig.until(ctx, max(time.Until(deadline), time.Second), func(ctx context.Context) error {
 				got, err := s.look(ctx, s.user.As(at.Client))
 				if err != nil {
@@ -221,5 +221,5 @@ func (u *upgrade) whole(ctx context.Context) {
 			}
 		}
 	}
-	u.say("of what was used of the later build beside the earlier, %d things were looked for on every node; %d were refused", len(u.news.sights), u.news.refused)
+	u.say("of what was used of the later build beside the earlier, %d things were looked for on every node; %d were refused", len(u.news.expected), u.news.refused)
 }

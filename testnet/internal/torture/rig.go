@@ -234,7 +234,7 @@ func (r *rig) forget(ctx context.Context, index int, wipe bool) error {
 		r.mu.Unlock()
 	}
 	return r.until(ctx, forgetWithin, func(ctx context.Context) error {
-		return r.elsewhere(index, func(c *client.Client) error {
+		return r.atAnother(index, func(c *client.Client) error {
 			_, err := c.Forget(ctx, gone.ID)
 			return err
 		})
@@ -250,9 +250,9 @@ func (r *rig) leave(ctx context.Context, index int) error {
 	})
 }
 
-// elsewhere calls do with an operator's client for a node that serves, other than the
+// atAnother calls do with an operator's client for a node that serves, other than the
 // given one.
-func (r *rig) elsewhere(than int, do func(*client.Client) error) error {
+func (r *rig) atAnother(than int, do func(*client.Client) error) error {
 	r.mu.Lock()
 	wrong := maps.Clone(r.wrong)
 	r.mu.Unlock()
