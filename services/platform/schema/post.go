@@ -208,7 +208,7 @@ func visibility(n uint8) (social.Visibility, error) {
 // EncodePost returns the birth value of a post row. The id and the time are in the
 // key.
 func EncodePost(p social.Post) []byte {
-	return encodePostRecord(postRecord{
+	return encode(postRecord{
 		Version: postVersion, Author: p.Author, Text: p.Text,
 		Visibility: visibilityNumber(p.Visibility), ReplyTo: p.ReplyTo, Mentions: p.Mentions,
 	})
@@ -220,8 +220,8 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 	if err != nil {
 		return social.Post{}, err
 	}
-	rec, err := decodePostRecord(value)
-	if err != nil {
+	var rec postRecord
+	if err := decode(value, &rec, &rec.Version, postVersion); err != nil {
 		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
 	}
 	p := social.Post{ID: id, Author: rec.Author, Text: rec.Text, ReplyTo: rec.ReplyTo, CreatedAt: social.TimeOf(id), Mentions: rec.Mentions}
@@ -311,8 +311,8 @@ func OriginalText(row crdt.Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	rec, err := decodePostRecord(value)
-	if err != nil {
+	var rec postRecord
+	if err := decode(value, &rec, &rec.Version, postVersion); err != nil {
 		return "", fmt.Errorf("post: %w", err)
 	}
 	return rec.Text, nil
@@ -350,9 +350,6 @@ type Audience struct {
 
 // EncodeAudience returns the birth value of the author post row of p.
 func EncodeAudience(p social.Post) []byte {
-	if p.Visibility == social.Public {
-		return []byte(publicAudience)
-	}
 	rec := audienceRecord{Version: audienceVersion, Visibility: visibilityNumber(p.Visibility)}
 	if p.Visibility == social.Direct {
 		rec.Mentions = p.Mentions
@@ -365,9 +362,6 @@ func DecodeAudience(row crdt.Row) (Audience, error) {
 	value, err := birthValue(row)
 	if err != nil {
 		return Audience{}, err
-	}
-	if string(value) == publicAudience {
-		return Audience{Visibility: social.Public}, nil
 	}
 	var rec audienceRecord
 	if err := decode(value, &rec, &rec.Version, audienceVersion); err != nil {
