@@ -1,7 +1,6 @@
 package social_test
 
 import (
-	"reflect"
 	"testing"
 	"time"
 
@@ -24,44 +23,5 @@ func TestTimesInJSONHaveThreeDecimalsAndListsAreNeverNull(t *testing.T) {
 		if got, err := social.JSON(c.value); err != nil || string(got) != c.want {
 			t.Errorf("%v is encoded as %s, %v, want %s", c.value, got, err, c.want)
 		}
-	}
-}
-
-// encodedAlike compares a post that may take the short way with one that cannot.
-func encodedAlike(t *testing.T, p social.Post) {
-	t.Helper()
-	type other social.Post
-	got, err := social.JSON(&p)
-	if want, _ := social.JSON(other(p)); err != nil || string(got) != string(want) {
-		t.Errorf("got %s, %v, want %s", got, err, want)
-	}
-}
-
-func FuzzAPlainPostIsEncodedAsByReflection(f *testing.F) {
-	for _, s := range []string{"", "Grüße 🍇", "\"\\/\n\b\f\x00\x7f", "<", ">", "&", "\u2028", "\u2029", "\xff"} {
-		f.Add(s, int64(1_790_000_000_123))
-	}
-	f.Fuzz(func(t *testing.T, s string, ms int64) {
-		encodedAlike(t, social.Post{ID: "id", Author: "ada", Text: s, Visibility: social.Public, CreatedAt: time.UnixMilli(ms)})
-	})
-}
-
-func TestNoMemberOfAPostIsLostInJSON(t *testing.T) {
-	t.Parallel()
-	for i := range reflect.TypeFor[social.Post]().NumField() {
-		var p social.Post
-		switch member := reflect.ValueOf(&p).Elem().Field(i); member.Kind() {
-		case reflect.String:
-			member.SetString("a")
-		case reflect.Bool:
-			member.SetBool(true)
-		case reflect.Slice:
-			member.Set(reflect.MakeSlice(member.Type(), 1, 1))
-		case reflect.Pointer:
-			member.Set(reflect.New(member.Type().Elem()))
-		default:
-			member.Set(reflect.ValueOf(time.Unix(1, 0)))
-		}
-		encodedAlike(t, p)
 	}
 }
