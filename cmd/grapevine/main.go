@@ -105,9 +105,6 @@ const (
 var errQuiet = errors.New("said already")
 
 func main() {
-	if len(os.Args) > 1 && os.Args[1] == "node" {
-		slackenTimers()
-	}
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }
 
