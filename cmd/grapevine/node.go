@@ -72,7 +72,6 @@ func (v *nodeVerb) Run(c *console) error {
 	if self, err := os.Executable(); err == nil {
 		cfg.Converter = []string{self, "convert-picture"}
 	}
-	addThreads()
 	// A fifth of what the service or container may use is left for what is not Go's heap.
 	if _, err := memlimit.Set(memlimit.WithRatio(0.8)); err != nil {
 		log.Warn("the memory limit of this service or container is not known; set GOMEMLIMIT to four fifths of it", "error", err)

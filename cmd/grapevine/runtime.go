@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
@@ -24,17 +23,6 @@ const (
 	// load, and restAfter that after which it does so again, and the system gets it back.
 	shedAfter, restAfter = 12, 22
 )
-
-// leastThreads is the GOMAXPROCS of a machine with fewer cores. A sync of the disk, or a fault of a
-// mapped table, keeps its thread from other work for a while, and of two that is half the node.
-const leastThreads = 4
-
-// addThreads sets leastThreads, unless the operator or a limit of the container has set GOMAXPROCS.
-func addThreads() {
-	if cores := runtime.NumCPU(); cores < leastThreads && cores == runtime.GOMAXPROCS(0) && os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(leastThreads)
-	}
-}
 
 // paceMemory lets a small heap grow while the node is busy, where collecting it many times a
 // second would take a fifth of the processor time, and gives memory back when it is calm. It
