@@ -23,15 +23,6 @@ func cachesOf(services ...interface {
 	return all
 }
 
-// shed empties the caches that are not in use, of those that can be large.
-func (c cacheFigures) shed() {
-	for _, cache := range c {
-		if large, ok := cache.(interface{ Shed() }); ok {
-			large.Shed()
-		}
-	}
-}
-
 var (
 	cacheHits      = cacheDesc("hits_total", "Look-ups that found a value in a cache.")
 	cacheMisses    = cacheDesc("misses_total", "Look-ups that found none.")

@@ -44,7 +44,6 @@ type Machine struct {
 	host     *libp2pnet.Host
 	swim     *swim.Swim
 	engine   *badgerdb.DB
-	segments *segments.Index
 	rejoins  bool // it has been a member of a cluster
 	ready    config.Ready
 	scheme   string // of the API's URL: http:// or https://
@@ -97,7 +96,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		return err
 	}
 	m.parts.add("the files of the search index", index.Close)
-	deps.Index, m.segments = index, index
+	deps.Index = index
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
 		if err == nil {
@@ -133,17 +132,6 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	}
 	return m.answerDNS(cfg, metrics)
 }
-
-// Shed gives back memory that the node needs only under load.
-func (m *Machine) Shed() {
-	m.cached.shed()
-	m.store.Shed()
-	m.engine.Shed()
-	m.segments.Shed()
-}
-
-// Applied returns a number that grows by one with each write that the node stores.
-func (m *Machine) Applied() uint64 { return m.store.Last() }
 
 // answerDNS starts the DNS server if it is configured.
 func (m *Machine) answerDNS(cfg config.Config, metrics prometheus.Registerer) error {

@@ -86,7 +86,6 @@ type Node struct {
 	operator *operator.Service
 	heat     *operator.Heat
 	tracer   *trace.Tracer
-	cached   cacheFigures
 
 	// caches are invalidated when rows change. The store starts before the services that
 	// cache exist, hence the pointer.
@@ -162,8 +161,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("cache of encoded posts: %w", err)
 	}
-	n.cached = cachesOf(encoder, accounts, relations, texts, timelines, n.fanout)
-	if err := metrics.Register(n.cached); err != nil {
+	if err := metrics.Register(cachesOf(encoder, accounts, relations, texts, timelines, n.fanout)); err != nil {
 		return fmt.Errorf("metrics of caches: %w", err)
 	}
 	n.files = n.startFiles()

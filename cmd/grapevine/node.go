@@ -86,7 +86,7 @@ func (v *nodeVerb) Run(c *console) error {
 		return &hinted{fmt.Errorf("starting the node: %w", err), "fix the problem and start it again; --log-level debug shows more"}
 	}
 	if os.Getenv("GOGC") == "" {
-		go paceMemory(ctx, n.Applied, n.Shed)
+		go paceGC(ctx)
 	}
 	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
 		return fmt.Errorf("running the node: %w", err)

@@ -292,23 +292,3 @@ func (s *Store) settleTxn(t *txn) {
 		then()
 	}
 }
-
-// Shed gives back what a calm node does not need: the changes that its consumers have long read,
-// and the memory in which the applier works.
-func (s *Store) Shed() {
-	s.tail.shed()
-	_ = s.do(s.ctx, make(shedding, 1)) // fails only if the store is closing, or its disk is full
-}
-
-// shedding is the applier's part of Shed.
-type shedding chan error
-
-func (w shedding) size() int64      { return 0 }
-func (w shedding) finish(err error) { w <- err }
-func (w shedding) wait() error      { return <-w }
-
-func (w shedding) add(t *txn) error {
-	t.s.young.shed()
-	t.s.spare = nil
-	return nil
-}

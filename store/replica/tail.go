@@ -32,16 +32,6 @@ func (t *tail) add(changes []store.Change) {
 	}
 }
 
-// shed keeps only the last change, which tells that there is no later one.
-func (t *tail) shed() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if n := len(t.changes); n > 0 {
-		last := t.changes[n-1]
-		t.changes, t.keys = []store.Change{last}, 1+len(last.Keys)
-	}
-}
-
 // after returns the changes that follow one, and false if the tail does not reach back to it.
 func (t *tail) after(seq uint64, limit int) ([]store.Change, bool) {
 	t.mu.Lock()

@@ -27,11 +27,6 @@ func TestTheTailAnswersWithoutAGapOrNotAtAll(t *testing.T) {
 			}
 		}
 	}
-	newest.shed()
-	_, reaches := newest.after(last-2, 3)
-	if got, ok := newest.after(last, 3); reaches || !ok || len(got) > 0 || cap(newest.changes) != 1 {
-		t.Errorf("after shedding: room for %d changes; %d after the last, %v", cap(newest.changes), len(got), ok)
-	}
 	newest.add([]store.Change{{Seq: last + 1, Keys: make([]store.Key, tailKeys)}})
 	if _, ok := newest.after(last, 3); ok {
 		t.Error("a change beyond the bound is kept, or passed over")

@@ -70,8 +70,3 @@ func (y *young) forget(g *generation) {
 	}
 	*g = generation{}
 }
-
-func (y *young) shed() {
-	y.forget(&y.before)
-	y.forget(&y.now)
-}

@@ -16,9 +16,7 @@ func TestAKeyThatWasWrittenIsNeverTakenForAbsentAndANewOneMostlyIs(t *testing.T)
 		key := trace{i + random.Uint64N(50_000), random.Uint64()} // out of order
 		spared += one(y.lacks(0, key))
 		y.add(0, key)
-		if written = append(written, key); i == keys-50 {
-			y.shed()
-		}
+		written = append(written, key)
 		if earlier := written[random.IntN(len(written))]; y.lacks(0, earlier) || y.lacks(1, trace{stamp: 1 << 60}) {
 			t.Fatalf("after %d keys, one that was written is absent: %v", i, earlier)
 		}

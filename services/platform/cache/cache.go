@@ -5,7 +5,6 @@ package cache
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 
 	"github.com/maypok86/otter/v2"
 	"github.com/maypok86/otter/v2/stats"
@@ -22,7 +21,6 @@ type Cache[V any] struct {
 	values *otter.Cache[string, any] // of entry[V]: each instantiation of otter adds to the program about half a MiB
 	counts *stats.Counter
 	shards [256]shard
-	asked  atomic.Uint64 // lookups until the last Shed
 
 	subscriptions store.Subscriptions // may be nil
 	families      []store.Family
@@ -145,14 +143,6 @@ func (c *Cache[V]) Drop(key string) {
 	s.drops++
 	if _, held := c.values.GetEntryQuietly(key); held { // most are not, and this is much cheaper
 		c.values.Invalidate(key)
-	}
-}
-
-// Shed empties the cache if nobody has looked into it since the last call. Values that were made
-// under load lie scattered among its garbage, and hold several times their size of the heap.
-func (c *Cache[V]) Shed() {
-	if asked := c.counts.Snapshot().Requests(); c.asked.Swap(asked) == asked {
-		c.values.InvalidateAll()
 	}
 }
 

@@ -64,19 +64,6 @@ func TestTheCacheIsBounded(t *testing.T) {
 	}
 }
 
-func TestOnlyACacheThatNobodyAsksIsShed(t *testing.T) {
-	t.Parallel()
-	c := newCache(t)
-	c.Put("k", "v", c.Drops("k"))
-	c.Get("other")
-	if c.Shed(); c.Figures().Entries != 1 {
-		t.Fatal("a cache in use was emptied")
-	}
-	if c.Shed(); c.Figures().Entries != 0 {
-		t.Error("a cache that nobody asked kept its values")
-	}
-}
-
 // versions is a store.Subscriptions with a version for each slot.
 type versions struct {
 	store.Subscriptions

@@ -15,7 +15,6 @@ import (
 	"sync"
 
 	"github.com/RoaringBitmap/roaring/v2"
-	"golang.org/x/sys/unix"
 
 	"grapevine/services/search/text"
 )
@@ -181,17 +180,6 @@ func (s snapshot) with(b text.Batch) snapshot {
 		maps.Copy(next.notes, b.Notes)
 	}
 	return next
-}
-
-// Shed leaves what was read of the files to the system's cache.
-func (x *Index) Shed() {
-	s, _ := x.held() // one that has failed has no files
-	defer s.hold(-1)
-	for _, p := range s.parts {
-		if f, ok := p.segment.(*file); ok {
-			_ = unix.Madvise(f.data, unix.MADV_DONTNEED) // else they stay
-		}
-	}
 }
 
 // Empty implements text.Engine. It keeps the directory, which may be a mount point, or lie in one

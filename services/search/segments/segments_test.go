@@ -376,7 +376,6 @@ func TestASnapshotStaysAsItWasWhileFilesAreMergedAndFewRemain(t *testing.T) {
 		var want []string
 		view(t, memory, func(s text.Snapshot) error { want = postingsOf(s, "g"); return nil })
 		view(t, disk, func(s text.Snapshot) error {
-			disk.Shed()
 			store(t, disk, change(100))
 			hitsOf(t, disk, "grape") // counts in a later snapshot
 			if got := postingsOf(s, "g"); !slices.Equal(got, want) || len(got) < 1000 {
