@@ -27,6 +27,7 @@ require (
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL: replicas in it, and what the benchmark compares with
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
 	github.com/klauspost/compress v1.20.1 // zstd: backups, replies; Snappy: tables
+	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossip of batches to owner sets
 	github.com/maypok86/otter/v2 v2.4.0 // bounded caches
@@ -232,6 +233,7 @@ require (
 	github.com/blevesearch/scorch_segment_api/v2 v2.4.11 // indirect
 	github.com/boombuler/barcode v1.0.1-0.20190219062509-6c824513bacc // indirect
 	github.com/ebitengine/purego v0.8.3 // indirect
+	github.com/kovidgoyal/go-parallel v1.1.1 // indirect
 	github.com/parquet-go/bitpack v1.0.0 // indirect
 	github.com/parquet-go/jsonlite v1.0.0 // indirect
 	github.com/twpayne/go-geom v1.6.1 // indirect

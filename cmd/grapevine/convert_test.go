@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"image"
+	"image/color"
 	"os"
 	"strings"
 	"testing"
@@ -56,6 +57,39 @@ func TestPicturesOfPhonesComeOutUprightAndWithoutMetadata(t *testing.T) {
 		for why, bad := range map[string][]byte{"65536 × 65536": huge, "damaged": file[:bytes.Index(file, []byte("mdat"))+8]} {
 			if _, err := c.Upload(ctx, bytes.NewReader(bad), ""); err == nil || !strings.Contains(err.Error(), why) {
 				t.Errorf("%s is not refused as %s: %v", name, why, err)
+			}
+		}
+	}
+
+	// Each of these is (200, 90, 60) on the left and (30, 160, 70) on the right. In its upper half,
+	// alpha.heic is transparent; striped.heic has a brighter second row.
+	for _, name := range []string{"striped.heic", "alpha.heic", "narrow.heic", "limited.heic", "cropped.avif"} {
+		file, err := os.ReadFile("testdata/pictures/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var shown bytes.Buffer
+		up, err := c.Upload(ctx, bytes.NewReader(file), "")
+		if err == nil {
+			err = c.LoadMedia(ctx, up.URL, &shown)
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		m, _, err := image.Decode(&shown)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		for _, y := range []int{0, up.Height - 1} {
+			for x, want := range map[int]color.NRGBA{0: {200, 90, 60, 255}, 3: {200, 90, 60, 255}, up.Width * 3 / 4: {30, 160, 70, 255}, up.Width - 1: {30, 160, 70, 255}} {
+				if name == "alpha.heic" && y == 0 {
+					want = color.NRGBA{}
+				}
+				got, _ := color.NRGBAModel.Convert(m.At(x, y)).(color.NRGBA)
+				far := func(a, b uint8) bool { return max(a, b)-min(a, b) > 12 }
+				if far(got.A, want.A) || want.A > 0 && (far(got.R, want.R) || far(got.G, want.G) || far(got.B, want.B)) {
+					t.Errorf("%s has %v at (%d, %d), want %v", name, got, x, y, want)
+				}
 			}
 		}
 	}

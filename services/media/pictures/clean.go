@@ -2,7 +2,10 @@ package pictures
 
 import (
 	"bytes"
+	"compress/zlib"
 	"encoding/binary"
+	"io"
+	"math"
 	"slices"
 )
 
@@ -10,8 +13,8 @@ import (
 // programs, thumbnails, comments. What the colours mean stays.
 type cleaned struct {
 	data        []byte
-	orientation int    // see upright
-	profile     []byte // the segments of a JPEG that have its colour profile
+	orientation int // see upright
+	space       colourSpace
 }
 
 // clean returns nil for a file that cannot be read to its end.
@@ -64,9 +67,7 @@ func (c *cleaned) jpeg(b []byte) bool {
 		case marker == app+1 && says("Exif\x00\x00"):
 			c.orientation = orientation(segment[10:])
 		case marker == app+2 && says("ICC_PROFILE\x00"):
-			if c.profile != nil || size > 38 && string(segment[34:38]) == "RGB " { // not that of inks
-				c.profile = append(c.profile, segment...)
-			}
+			c.space.profile = append(c.space.profile, segment[min(18, size):]...) // after the number of the part
 			c.keep(segment)
 		case marker == app && says("JFIF\x00") && size == 18, marker == app+14 && says("Adobe"),
 			marker < app, marker > app+15 && marker != comment:
@@ -83,6 +84,7 @@ var pngChunks = []string{
 func (c *cleaned) png(b []byte) bool {
 	const signature, frame = 8, 12 // frame: length, type and checksum
 	c.keep(b[:signature])
+	chunks := map[string][]byte{}
 	for b = b[signature:]; len(b) >= frame; {
 		size := uint64(binary.BigEndian.Uint32(b)) + frame
 		if size > uint64(len(b)) {
@@ -94,13 +96,49 @@ func (c *cleaned) png(b []byte) bool {
 		}
 		if slices.Contains(pngChunks, kind) {
 			c.keep(b[:size])
+			chunks[kind] = b[8 : size-4]
 		}
 		if kind == "IEND" {
+			c.space = pngSpace(chunks)
 			return true
 		}
 		b = b[size:]
 	}
 	return false
+}
+
+// pngSpace returns the colour space that the chunks of a PNG give, in the order of their precedence.
+func pngSpace(chunks map[string][]byte) (space colourSpace) {
+	if codes := chunks["cICP"]; len(codes) == 4 {
+		return codedSpace(uint16(codes[0]), uint16(codes[1]))
+	}
+	if _, packed, ok := bytes.Cut(chunks["iCCP"], []byte{0, 0}); ok { // after its name and the method
+		if r, err := zlib.NewReader(bytes.NewReader(packed)); err == nil {
+			if profile, err := io.ReadAll(io.LimitReader(r, maxProfile+1)); err == nil {
+				return colourSpace{profile: profile}
+			}
+		}
+	}
+	if chunks["sRGB"] != nil {
+		return space
+	}
+	// Many programs describe sRGB with these two, so what comes close to it is taken for it.
+	const unit = 100_000
+	if f := fields(chunks["gAMA"]); len(f) == 4 {
+		if g := unit / float64(f.next(4)); g < 10 && math.Abs(g-2.2) > 0.05 {
+			space.transfer = gamma(g)
+		}
+	}
+	if f := fields(chunks["cHRM"]); len(f) == 32 {
+		var p primaries
+		for i := range p {
+			p[i] = [2]float64{float64(f.next(4)) / unit, float64(f.next(4)) / unit}
+			if math.Hypot(p[i][0]-srgb[i][0], p[i][1]-srgb[i][1]) > 0.005 {
+				space.primaries = &p
+			}
+		}
+	}
+	return space
 }
 
 // gif leaves out comments and what programs add, but not how often an animation repeats.
@@ -156,7 +194,10 @@ func (c *cleaned) webp(b []byte) bool {
 			flags := slices.Clone(chunk.data)
 			flags[0] &^= exif | xmp
 			c.data = appendChunk(c.data, chunk.id, flags)
-		case "VP8 ", "VP8L", "ALPH", "ANIM", "ANMF", "ICCP":
+		case "ICCP":
+			c.space.profile = chunk.data
+			fallthrough
+		case "VP8 ", "VP8L", "ALPH", "ANIM", "ANMF":
 			c.data = appendChunk(c.data, chunk.id, chunk.data)
 			whole = whole || chunk.id == "VP8 " || chunk.id == "VP8L" || chunk.id == "ANMF"
 		}
@@ -197,26 +238,4 @@ func appendChunk(b []byte, id string, data []byte) []byte {
 // riff returns a WebP file of chunks.
 func riff(chunks []byte) []byte {
 	return append(binary.LittleEndian.AppendUint32([]byte("RIFF"), uint32(len(chunks)+4)), append([]byte("WEBP"), chunks...)...)
-}
-
-// firstFrame returns an animated WebP file's first picture as a file, and any other as it is.
-func firstFrame(file []byte) []byte {
-	for _, c := range webpChunks(file) {
-		const header = 16 // place, size and time
-		if c.id != "ANMF" || len(c.data) < header {
-			continue
-		}
-		const alpha = 0x10
-		extended := make([]byte, 10) // flags, then the size: 3 bytes each, as in the frame
-		copy(extended[4:], c.data[6:12])
-		var parts []byte
-		for _, part := range chunksOf(c.data[header:]) {
-			if part.id == "ALPH" {
-				extended[0] = alpha
-			}
-			parts = appendChunk(parts, part.id, part.data)
-		}
-		return riff(append(appendChunk(nil, "VP8X", extended), parts...))
-	}
-	return file
 }

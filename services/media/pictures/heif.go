@@ -3,7 +3,6 @@ package pictures
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"image"
@@ -34,9 +33,6 @@ const (
 	convertPixelBytes = 64
 )
 
-// minHEICSide keeps from the decoder of HEIC what it would garble: it misjudges the rows of narrow pictures.
-const minHEICSide = 100
-
 // convert returns a HEIF file in a type that prepare reads.
 func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (converted []byte, as string, err error) {
 	if len(s.converter) == 0 {
@@ -46,17 +42,19 @@ func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (conv
 	if err != nil {
 		return nil, "", fmt.Errorf("read the picture: %w", err)
 	}
-	h := describe(data)
-	if h.width == 0 {
+	h := parseHEIF(data)
+	kind = h.kind()
+	width, height := largest(h.properties)
+	if width == 0 {
 		return nil, "", unreadable(errors.New("it does not say how large it is"))
 	}
-	if h.width > s.pixels/h.height {
-		return nil, "", tooManyPixels(h.width, h.height, s.pixels)
+	if width > s.pixels/height {
+		return nil, "", tooManyPixels(width, height, s.pixels)
 	}
-	if kind == HEIC && min(h.width, h.height) < minHEICSide {
-		return nil, "", social.InvalidField("file", "is HEIC with a side of less than %d pixels: send it as JPEG or PNG", minHEICSide)
+	if _, rows := largest(h.of(h.primary)); kind == HEIC && rows < 2 { // see decodeItem
+		return nil, "", social.InvalidField("file", "is HEIC with a single row of pixels: send it as JPEG or PNG")
 	}
-	memory := convertMemory + convertPixelBytes*h.width*h.height
+	memory := convertMemory + convertPixelBytes*width*height
 	converter := exec.CommandContext(ctx, s.converter[0], slices.Concat(s.converter[1:], []string{kind, strconv.Itoa(memory)})...)
 	converter.Stdin, converter.Env = bytes.NewReader(data), []string{} // that of a node has secrets
 	converted, err = converter.Output()
@@ -86,90 +84,71 @@ func (s *Studio) prepareHEIF(ctx context.Context, kind string, file io.Reader, s
 	return s.Prepare(ctx, kind, bytes.NewReader(converted), side)
 }
 
+// Decoder is that of HEIC or of AVIF.
+type Decoder func(io.Reader) (image.Image, error)
+
 // Convert is what a converter does, given the decoder of a type: it writes the picture upright, with
 // its colour profile and nothing else.
-func Convert(w io.Writer, r io.Reader, kind string, decode func(io.Reader) (image.Image, error)) error {
+func Convert(w io.Writer, r io.Reader, kind string, decode Decoder) error {
 	file, err := io.ReadAll(r)
 	if err != nil {
 		return err
 	}
-	m, err := decode(bytes.NewReader(file))
+	h := parseHEIF(file)
+	var m image.Image
+	if kind == HEIC {
+		m, err = h.decodeHEIC(decode)
+	} else {
+		m, err = h.decodeAVIF(decode)
+	}
 	if err != nil {
 		return err
 	}
-	h := describe(file)
-	if o, ok := m.(interface{ Opaque() bool }); ok && !h.layered && !o.Opaque() {
-		return errors.New("pixels are missing") // the decoder of AVIF has no other way to tell of damage
-	}
-	for _, o := range []int{h.turn, h.mirror} {
-		if kind == AVIF && o > 1 { // the decoder of HEIC has done it
-			m = upright(m, o)
-		}
-	}
-	if file, _, err = encode(m, false, quality, h.profile); err != nil {
+	if file, _, err = encode(transformed(m, h.of(h.primary)), h.colours(), false, quality); err != nil {
 		return err
 	}
 	_, err = w.Write(file)
 	return err
 }
 
-// heif is what a HEIF file says of its picture.
-type heif struct {
-	width, height int
-	turn, mirror  int    // to be done in this order; see upright
-	layered       bool   // it has a further layer, such as its transparency
-	profile       []byte // as a segment of a JPEG
-}
-
-// describe reads the properties in a file. Those of thumbnails and tiles are among them, so the
-// greatest size and the first profile count.
-func describe(file []byte) (h heif) {
-	meta := find(file, "meta")
-	eachBox(find(find(meta[min(4, len(meta)):], "iprp"), "ipco"), func(kind string, b []byte) {
-		switch {
-		case kind == "ispe" && len(b) >= 12:
-			width, height := int(min(binary.BigEndian.Uint32(b[4:]), 1<<30)), int(min(binary.BigEndian.Uint32(b[8:]), 1<<30))
-			if width*height > h.width*h.height {
-				h.width, h.height = width, height
-			}
-		case kind == "auxC":
-			h.layered = true
-		case kind == "irot" && len(b) > 0: // quarters, against the clock
-			h.turn = [...]int{1, 8, 3, 6}[b[0]&3]
-		case kind == "imir" && len(b) > 0: // top with bottom, or left with right
-			h.mirror = [...]int{4, 2}[b[0]&1]
-		case kind == "colr" && bytes.HasPrefix(b, []byte("prof")) && len(b) < 65000 && h.profile == nil:
-			content := append([]byte("ICC_PROFILE\x00\x01\x01"), b[4:]...) // the first part of one
-			h.profile = append(binary.BigEndian.AppendUint16([]byte{0xff, 0xe2}, uint16(len(content)+2)), content...)
+// transformed crops, rotates and mirrors a picture as its properties say.
+func transformed(m image.Image, properties []box) image.Image {
+	for _, p := range properties {
+		switch f := fields(p.content); p.kind {
+		case "clap":
+			m = cropped(m, f)
+		case "irot": // quarters, anticlockwise
+			m = upright(m, [...]int{1, 8, 3, 6}[f.next(1)&3])
+		case "imir": // top with bottom, or left with right
+			m = upright(m, [...]int{4, 2}[f.next(1)&1])
 		}
-	})
-	return h
-}
-
-// eachBox calls do for each box in b: its length, its kind, and its content.
-func eachBox(b []byte, do func(kind string, content []byte)) {
-	for len(b) >= 8 {
-		size, header := uint64(binary.BigEndian.Uint32(b)), uint64(8)
-		switch {
-		case size == 0:
-			size = uint64(len(b))
-		case size == 1 && len(b) >= 16:
-			size, header = binary.BigEndian.Uint64(b[8:]), 16
-		}
-		if size < header || size > uint64(len(b)) {
-			return
-		}
-		do(string(b[4:8]), b[header:size])
-		b = b[size:]
 	}
+	return m
 }
 
-// find returns the content of the first box of a kind, nil if there is none.
-func find(b []byte, kind string) (found []byte) {
-	eachBox(b, func(k string, content []byte) {
-		if k == kind && found == nil {
-			found = content
-		}
+// cropped returns the clean aperture of m. Clap has its size and the offset of its centre, as fractions.
+func cropped(m image.Image, clap fields) image.Image {
+	fraction := func() float64 { return float64(int32(clap.next(4))) / float64(max(clap.next(4), 1)) }
+	width, height, right, down := int(fraction()), int(fraction()), fraction(), fraction()
+	b := m.Bounds()
+	whole, ok := m.(interface {
+		SubImage(image.Rectangle) image.Image
 	})
-	return found
+	if !ok || width < 1 || height < 1 || width > b.Dx() || height > b.Dy() {
+		return m
+	}
+	start := func(spare int, offset float64) int { return min(max(int(float64(spare)/2+offset), 0), spare) }
+	at := b.Min.Add(image.Pt(start(b.Dx()-width, right), start(b.Dy()-height, down)))
+	return whole.SubImage(image.Rectangle{at, at.Add(image.Pt(width, height))})
+}
+
+func (h *heif) decodeAVIF(decode Decoder) (image.Image, error) {
+	m, err := decode(bytes.NewReader(h.file))
+	if err != nil {
+		return nil, err
+	}
+	if h.alpha == 0 && !isOpaque(m) {
+		return nil, errors.New("pixels are missing") // the decoder has no other way to report damage
+	}
+	return m, nil
 }

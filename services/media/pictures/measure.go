@@ -70,9 +70,14 @@ func jpegBytes(file io.ReadSeeker) (int, error) {
 // component, the second of which says how often it is sampled.
 func sampleBytes(frame []byte, progressive bool) int {
 	samples, most := 0, 1
+	// Unusual subsampling is decoded to a sample of each component for every pixel.
+	unusual := len(frame) == 15 && (frame[10] != 0x11 || frame[13] != 0x11)
 	for i := 7; i < len(frame); i += 3 {
 		n := int(frame[i]>>4) * int(frame[i]&15)
 		samples, most = samples+n, max(most, n)
+	}
+	if unusual {
+		samples, most = 3, 1
 	}
 	each := 2
 	if progressive {

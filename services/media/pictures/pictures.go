@@ -8,18 +8,20 @@ package pictures
 
 import (
 	"bytes"
+	"compress/zlib"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"image"
-	"image/gif"
 	"image/jpeg"
 	"image/png"
 	"io"
 	"runtime"
+	"slices"
 
 	"github.com/bbrks/go-blurhash"
-	"golang.org/x/image/webp"
 	"golang.org/x/sync/semaphore"
 
 	"grapevine/services/social"
@@ -32,16 +34,6 @@ const (
 	GIF  = "image/gif"
 	WebP = "image/webp"
 )
-
-// formats are the decoders that run in a node. With image.Decode, a file would choose among all
-// that the program has.
-var formats = map[string]struct {
-	measure func(io.Reader) (image.Config, error)
-	decode  func(io.Reader) (image.Image, error)
-}{
-	JPEG: {jpeg.DecodeConfig, jpeg.Decode}, PNG: {png.DecodeConfig, png.Decode},
-	GIF: {gif.DecodeConfig, gif.Decode}, WebP: {webp.DecodeConfig, webp.Decode},
-}
 
 // PreviewSide bounds the width and the height of a preview.
 const PreviewSide = 800
@@ -130,11 +122,14 @@ func tooManyPixels(width, height, most int) error {
 }
 
 func unreadable(err error) error {
-	return social.InvalidField("file", "the picture cannot be read, or is not complete: %v", err)
+	if isUnsupported(err) {
+		return social.InvalidField("file", "is a rare kind of JPEG that cannot be read here (%v): save it again as an ordinary JPEG, or as PNG", err)
+	}
+	return social.InvalidField("file", "the picture cannot be read, or is not complete (%v): save it again as JPEG or PNG", err)
 }
 
 func prepare(kind string, file []byte, side int) (Picture, error) {
-	m, err := decode(kind, file)
+	m, err := formats[kind].decode(file)
 	if err != nil {
 		return Picture{}, unreadable(err)
 	}
@@ -143,60 +138,76 @@ func prepare(kind string, file []byte, side int) (Picture, error) {
 		return Picture{}, unreadable(io.ErrUnexpectedEOF)
 	}
 	p := Picture{Type: kind, Data: c.data}
-	if c.orientation != 1 {
-		m = upright(m, c.orientation)
-	}
+	m = upright(m, c.orientation)
 	if side > 0 {
 		m = shrink(m, side)
 	}
 	if c.orientation != 1 || side > 0 {
-		if p.Data, p.Type, err = encode(m, kind == PNG && side == 0, quality, c.profile); err != nil {
+		if p.Data, p.Type, err = encode(m, c.space, kind == PNG && side == 0, quality); err != nil {
 			return Picture{}, err
 		}
 	}
 	p.Width, p.Height = m.Bounds().Dx(), m.Bounds().Dy()
 	small := shrink(m, PreviewSide)
 	if side == 0 && (kind == GIF || small != m || len(p.Data) > smallBytes) {
-		if p.Preview, p.PreviewType, err = encode(small, false, previewQuality, c.profile); err != nil {
+		if p.Preview, p.PreviewType, err = encode(small, c.space, false, previewQuality); err != nil {
 			return Picture{}, err
 		}
 	}
-	p.BlurHash, err = hash(small)
+	p.BlurHash, err = hash(small, c.space)
 	return p, err
 }
 
-// decode returns the first picture of a file.
-func decode(kind string, file []byte) (image.Image, error) {
-	if kind == WebP {
-		file = firstFrame(file)
-	}
-	return formats[kind].decode(bytes.NewReader(file))
-}
-
-// encode encodes a picture as PNG if it is lossless or has transparent parts, else as JPEG,
-// with the colour profile of another one.
-func encode(m image.Image, lossless bool, quality int, profile []byte) (file []byte, kind string, err error) {
+// encode encodes a picture as PNG if it is lossless or has transparent parts, else as JPEG.
+func encode(m image.Image, space colourSpace, lossless bool, quality int) (file []byte, kind string, err error) {
+	m, profile := space.portable(m)
 	var b bytes.Buffer
-	if o, ok := m.(interface{ Opaque() bool }); lossless || ok && !o.Opaque() {
-		err = png.Encode(&b, m)
-		return b.Bytes(), PNG, err
+	if lossless || !isOpaque(m) {
+		const header = 33 // the signature and IHDR
+		if err := png.Encode(&b, m); err != nil {
+			return nil, "", err
+		}
+		return slices.Insert(b.Bytes(), header, pngProfile(profile)...), PNG, nil
 	}
+	const header = 2 // the marker of the start
 	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: quality}); err != nil {
 		return nil, "", err
 	}
-	const start = 2 // the marker of a JPEG's start
-	file = b.Bytes()
-	if len(profile) > 0 {
-		file = bytes.Join([][]byte{file[:start], profile, file[start:]}, nil)
+	return slices.Insert(b.Bytes(), header, jpegProfile(profile)...), JPEG, nil
+}
+
+func isOpaque(m image.Image) bool {
+	o, ok := m.(interface{ Opaque() bool })
+	return !ok || o.Opaque()
+}
+
+// jpegProfile returns the segment with an ICC profile, if there is one.
+func jpegProfile(profile []byte) []byte {
+	if profile == nil {
+		return nil
 	}
-	return file, JPEG, nil
+	content := append([]byte("ICC_PROFILE\x00\x01\x01"), profile...) // part 1 of 1
+	return append(binary.BigEndian.AppendUint16([]byte{0xff, 0xe2}, uint16(len(content)+2)), content...)
+}
+
+// pngProfile returns the chunk with an ICC profile, if there is one.
+func pngProfile(profile []byte) []byte {
+	if profile == nil {
+		return nil
+	}
+	b := bytes.NewBufferString("iCCP" + "ICC\x00\x00") // its name and the method of compression
+	packer := zlib.NewWriter(b)
+	_, _ = packer.Write(profile) // a buffer takes everything
+	_ = packer.Close()
+	chunk := append(binary.BigEndian.AppendUint32(nil, uint32(b.Len()-4)), b.Bytes()...)
+	return binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(b.Bytes()))
 }
 
 // hash returns the BlurHash of a picture, with more detail along its longer side.
-func hash(m image.Image) (string, error) {
+func hash(m image.Image, space colourSpace) (string, error) {
 	x, y := 4, 3
 	if b := m.Bounds(); b.Dy() > b.Dx() {
 		x, y = y, x
 	}
-	return blurhash.Encode(x, y, shrink(m, hashSide))
+	return blurhash.Encode(x, y, space.toSRGB(shrink(m, hashSide)))
 }

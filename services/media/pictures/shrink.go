@@ -14,6 +14,10 @@ func shrink(m image.Image, side int) image.Image {
 	if scale >= 1 {
 		return m
 	}
+	if inks, ok := m.(*image.CMYK); ok { // stays CMYK for its profile; the four channels are scaled alike
+		small, _ := shrink(&image.RGBA{Pix: inks.Pix, Stride: inks.Stride, Rect: b}, side).(*image.RGBA)
+		return &image.CMYK{Pix: small.Pix, Stride: small.Stride, Rect: small.Rect}
+	}
 	fit := func(n int) int { return max(1, int(math.Round(float64(n)*scale))) }
 	small := image.NewRGBA(image.Rect(0, 0, fit(b.Dx()), fit(b.Dy())))
 	if by := int(1 / scale); by > 1 {

@@ -21,7 +21,9 @@ func orientation(exif []byte) int {
 	if at+2 > uint64(len(exif)) {
 		return 1
 	}
-	for rest := exif[at+2:]; len(rest) >= entry; rest = rest[entry:] {
+	// Only the first directory is about the picture. The next is about its thumbnail.
+	end := min(at+2+entry*uint64(order.Uint16(exif[at:])), uint64(len(exif)))
+	for rest := exif[at+2 : end]; len(rest) >= entry; rest = rest[entry:] {
 		if o := int(order.Uint16(rest[8:])); order.Uint16(rest) == tag && o >= 1 && o <= 8 {
 			return o
 		}
@@ -29,8 +31,11 @@ func orientation(exif []byte) int {
 	return 1
 }
 
-// upright returns a picture as it is meant to be seen, given its orientation in EXIF, 2 to 8.
+// upright returns a picture as it is meant to be seen, given its orientation in EXIF, 1 to 8.
 func upright(m image.Image, o int) image.Image {
+	if o == 1 {
+		return m
+	}
 	b := m.Bounds()
 	w, h := b.Dx(), b.Dy()
 	turned := image.Rect(0, 0, w, h)
@@ -61,6 +66,10 @@ func upright(m image.Image, o int) image.Image {
 		return &image.NRGBA64{Pix: turn(m.Pix, m.Stride, 8), Stride: 8 * turned.Dx(), Rect: turned}
 	case *image.RGBA64:
 		return &image.RGBA64{Pix: turn(m.Pix, m.Stride, 8), Stride: 8 * turned.Dx(), Rect: turned}
+	case *image.CMYK:
+		return &image.CMYK{Pix: turn(m.Pix, m.Stride, 4), Stride: 4 * turned.Dx(), Rect: turned}
+	case *image.RGBA:
+		return &image.RGBA{Pix: turn(m.Pix, m.Stride, 4), Stride: 4 * turned.Dx(), Rect: turned}
 	case *image.NRGBA:
 		return &image.NRGBA{Pix: turn(m.Pix, m.Stride, 4), Stride: 4 * turned.Dx(), Rect: turned}
 	}
