@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/exec"
 	"os/signal"
 	"syscall"
 	"time"
@@ -71,6 +72,9 @@ func (v *nodeVerb) Run(c *console) error {
 	}
 	if self, err := os.Executable(); err == nil {
 		cfg.Converter = []string{self, "convert-picture"}
+	}
+	if path, err := exec.LookPath("ffmpeg"); err == nil {
+		cfg.FFmpeg = path
 	}
 	// A fifth of what the service or container may use is left for what is not Go's heap.
 	if _, err := memlimit.Set(memlimit.WithRatio(0.8)); err != nil {

@@ -83,6 +83,8 @@ type Config struct {
 	OnReady func(Ready)
 	// Converter is the command that converts the pictures of phones. Without it, they are refused.
 	Converter []string
+	// FFmpeg is the path of that program. Without it, videos get no preview.
+	FFmpeg string
 
 	origins map[string]origin // of the values that Load has read, by name
 }

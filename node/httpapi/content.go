@@ -16,7 +16,7 @@ import (
 
 func (a *api) contentRoutes() {
 	types := map[string]*huma.MediaType{}
-	for _, t := range []string{"image/jpeg", "image/png", "image/gif", "image/webp", "video/mp4", "video/webm", "audio/mpeg", "audio/ogg"} {
+	for _, t := range []string{"image/jpeg", "image/png", "image/gif", "image/webp", "video/mp4", "video/webm", "audio/mpeg", "audio/ogg", "audio/mp4", "audio/webm"} {
 		types[t] = &huma.MediaType{}
 	}
 	file := func(id, name, summary string) {
@@ -36,7 +36,7 @@ func (a *api) contentRoutes() {
 		})
 	}
 	file("get-media-original", "original", "Load a picture, video or sound")
-	file("get-media-preview", "preview", "Load the preview of a picture")
+	file("get-media-preview", "preview", "Load the preview of a picture or video")
 }
 
 // isContent reports whether a request is for a file.

@@ -44,7 +44,7 @@ func (a *api) mediaRoutes() {
 		Summary: "Upload a picture, video or sound for a post",
 		Description: "Send a form with the part `file`, or the bytes alone. Then name the id in `media` of a post; what no post has is deleted after a day. " +
 			"Pictures may be JPEG, PNG, GIF, WebP, HEIC or AVIF; the last two become JPEG, or PNG if they have transparent parts. They are turned upright, and get a preview and a BlurHash. " +
-			"Videos may be MP4 or WebM, sounds MP3, Ogg, AAC, FLAC or WAV. All lose what they tell of place, time and device.",
+			"Videos and sounds may be MP4 (also QuickTime and 3GP), WebM or Ogg, and sounds also MP3, AAC, FLAC or WAV. Their tracks decide which of the two they are. They get their duration; a video also its size and, where ffmpeg is installed, a preview. All lose what they tell of place, time and device.",
 		Parameters: []*huma.Param{{Name: "description", In: "query", Description: "The description, if the body is the file alone.", Schema: &huma.Schema{Type: huma.TypeString}}},
 		RequestBody: &huma.RequestBody{Required: true, Description: "The file.", Content: map[string]*huma.MediaType{
 			"multipart/form-data": {Schema: &huma.Schema{

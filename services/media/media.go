@@ -13,6 +13,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"golang.org/x/sync/semaphore"
+
 	"grapevine/services/media/pictures"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
@@ -24,7 +26,7 @@ import (
 type Config struct {
 	Rows  store.Rows
 	Files *files.Service
-	// Dir is where uploaded pictures lie while they are prepared; "" is the system's.
+	// Dir is where uploads lie while they are prepared; "" is the system's.
 	Dir string
 	// MaxBytes bounds an upload; 0 means 100 MiB. A picture has at most 40 MiB.
 	MaxBytes int64
@@ -32,6 +34,8 @@ type Config struct {
 	MaxPixels int
 	// Converter is the command for HEIC and AVIF: see pictures.New.
 	Converter []string
+	// FFmpeg is the path of that program. Without it, videos get no preview.
+	FFmpeg string
 	// Screen refuses texts that the community does not allow. Nil refuses none.
 	Screen func(ctx context.Context, field string, texts ...string) error
 }
@@ -46,6 +50,7 @@ const (
 type Service struct {
 	cfg    Config
 	studio *pictures.Studio
+	ffmpeg *semaphore.Weighted // one runs at a time
 }
 
 // New returns the service.
@@ -56,7 +61,7 @@ func New(cfg Config) *Service {
 	if cfg.MaxPixels == 0 {
 		cfg.MaxPixels = 50_000_000
 	}
-	return &Service{cfg: cfg, studio: pictures.New(cfg.MaxPixels, cfg.Converter...)}
+	return &Service{cfg: cfg, studio: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1)}
 }
 
 // MaxBytes returns the greatest size of an upload.
@@ -151,7 +156,7 @@ func (s *Service) describeIn(ctx context.Context, m schema.Medium) ([]store.Muta
 	}
 	return []store.Mutation{{
 		Key: schema.Post(m.UsedBy), Op: store.Update, If: store.IfExists,
-		Fields: []store.FieldValue{{ID: schema.FieldMedia, Value: schema.EncodeMedia(p.Media)}},
+		Fields: schema.MediaFields(p.Media),
 	}}, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"image/jpeg"
 	"io"
 	"os"
+	"os/exec"
 	"testing"
 	"time"
 
@@ -123,6 +124,59 @@ func TestAVideoIsKeptAsItIs(t *testing.T) {
 	m := w.upload(w.ann, video)
 	if m.Type != "video/mp4" || m.PreviewURL != "" || !bytes.Equal(w.load(m.ID, false), video) {
 		t.Errorf("the video became %+v", m)
+	}
+}
+
+// The files were made by ffmpeg. Sounds take a second, and videos of 64 × 48 pixels, too.
+func TestARecordingIsJudgedByItsTracks(t *testing.T) {
+	w := newWorld(t)
+	for name, want := range map[string]social.Media{
+		"voice.3gp": {Type: "audio/mp4"}, "voice.mp4": {Type: "audio/mp4"}, "voice.mov": {Type: "audio/mp4"}, "voice.webm": {Type: "audio/webm"},
+		"fragments.mp4": {Type: "audio/mp4"}, "live.webm": {Type: "audio/webm"}, "voice.opus": {Type: "audio/ogg"},
+		"voice.mp3": {Type: "audio/mpeg"}, "voice.aac": {Type: "audio/aac"}, "voice.flac": {Type: "audio/flac"}, "voice.wav": {Type: "audio/wav"},
+		"red.m4v": {Type: "video/mp4", Width: 64, Height: 48}, "turned.mp4": {Type: "video/mp4", Width: 48, Height: 64},
+		"red.mkv": {Type: "video/webm", Width: 64, Height: 48}, "red.ogv": {Type: "video/ogg", Width: 64, Height: 48},
+	} {
+		file, err := os.ReadFile("testdata/" + name)
+		w.must(err)
+		m := w.upload(w.ann, file)
+		if m.Type != want.Type || m.Width != want.Width || m.Height != want.Height || m.Duration < 0.95 || m.Duration > 1.25 || m.PreviewURL != "" {
+			t.Errorf("%s became %+v", name, m)
+		}
+		p, err := w.posts.Create(t.Context(), w.ann, social.NewPost{Media: []string{m.ID}})
+		w.must(err)
+		if p, err = w.posts.Get(t.Context(), w.ann, p.ID); err != nil || p.Media[0] != m {
+			t.Errorf("the post of %s shows %+v, %v", name, p.Media, err)
+		}
+	}
+}
+
+func TestAVideoHasAPreviewWhereFFmpegWorks(t *testing.T) {
+	ffmpeg, err := exec.LookPath("ffmpeg")
+	if err != nil {
+		t.Skip("needs ffmpeg")
+	}
+	w := newWorld(t)
+	use := func(program string) {
+		w.Service = media.New(media.Config{Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Dir: t.TempDir(), FFmpeg: program})
+	}
+	for _, name := range []string{"turned.mp4", "red.mkv"} {
+		file, err := os.ReadFile("testdata/" + name)
+		w.must(err)
+		use(ffmpeg)
+		m := w.upload(w.ann, file)
+		preview, err := jpeg.Decode(bytes.NewReader(w.load(m.ID, true)))
+		w.must(err)
+		if r, g, _, _ := preview.At(9, 9).RGBA(); r < 0xf000 || g > 0x1000 || preview.Bounds().Size() != image.Pt(m.Width, m.Height) {
+			t.Errorf("the preview of %s is %v, of %v", name, preview.At(9, 9), preview.Bounds())
+		}
+		if m.PreviewURL == "" || m.BlurHash == "" || len(w.load(m.ID, false)) != len(file) {
+			t.Errorf("%s became %+v", name, m)
+		}
+		use(ffmpeg + "-that-was-removed")
+		if m := w.upload(w.ann, file); m.PreviewURL != "" {
+			t.Errorf("without ffmpeg, %s became %+v", name, m)
+		}
 	}
 }
 

@@ -1,45 +1,82 @@
 package media
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"os"
+	"strings"
+	"time"
 
+	"grapevine/services/media/pictures"
 	"grapevine/services/media/recordings"
-	"grapevine/services/platform/files"
+	"grapevine/services/platform/schema"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
-// recording keeps a video or sound, freed of what it tells besides. One that has more tracks than
-// pictures and sound is written again without them.
-func (s *Service) recording(ctx context.Context, owner, kind string, r io.Reader) (files.File, error) {
-	f, err := s.cfg.Files.Create(ctx, owner, recordings.Clean(kind, r), s.cfg.MaxBytes)
-	if errors.Is(err, files.ErrTooLarge) {
-		return f, tooLarge(s.cfg.MaxBytes)
-	}
+// keepRecording keeps a video or sound without its metadata, and without tracks other than pictures and
+// sound. Detected is the type that the beginning of the file suggests; its tracks decide.
+func (s *Service) keepRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader) (social.Media, error) {
+	kind := played[detected]
+	file, size, err := s.spool(recordings.Clean(kind, r), s.cfg.MaxBytes)
 	if err != nil {
-		return f, err
+		return social.Media{}, err
 	}
-	whole, err := s.cfg.Files.Open(ctx, f.ID)
+	defer discard(file)
+	info, err := recordings.Probe(kind, file)
 	if err != nil {
-		return f, err
+		return social.Media{}, fmt.Errorf("read an upload: %w", err)
 	}
-	defer whole.Close()
-	besides, err := recordings.Besides(kind, whole)
-	if err == nil && len(besides) == 0 {
-		return f, nil
+	if detected == matroska && (info.Unplayable || !info.Video && !info.Audio) {
+		return social.Media{}, social.InvalidField("file", "is Matroska with a track that browsers do not play: save it as MP4 or WebM")
 	}
-	// Should this fail, the file goes after a day, and nobody knows its id.
-	defer func() { _, _ = s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{files.Remove(f.ID)}}) }()
+	besides, err := recordings.Besides(kind, file)
 	if errors.Is(err, recordings.ErrUnclear) {
-		return f, social.InvalidField("file", "has a track that is neither pictures nor sound, and may tell places; it cannot be taken out: save the video anew with an editor, as MP4")
-	}
-	if err == nil {
-		_, err = whole.Seek(0, io.SeekStart)
+		return social.Media{}, social.InvalidField("file", "has a track that is neither pictures nor sound, and may tell places; it cannot be taken out: save the video anew with an editor, as MP4")
 	}
 	if err != nil {
-		return f, err
+		return social.Media{}, fmt.Errorf("read an upload: %w", err)
 	}
-	return s.cfg.Files.Create(ctx, owner, recordings.Blank(whole, besides), s.cfg.MaxBytes)
+	m.Type, m.Size, m.Width, m.Height = typeByTracks(kind, info), size, info.Width, info.Height
+	m.Duration = float64(info.Duration.Round(time.Millisecond).Milliseconds()) / 1000
+	preview := s.videoPreview(ctx, m, file)
+	m.BlurHash, m.PreviewType, m.PreviewSize = preview.BlurHash, preview.Type, int64(len(preview.Data))
+	content := recordings.Blank(io.NewSectionReader(file, 0, size), besides)
+	return s.add(ctx, m, io.MultiReader(content, bytes.NewReader(preview.Data)))
+}
+
+// typeByTracks returns the media type of a recording in the container of kind.
+func typeByTracks(kind string, info recordings.Info) string {
+	_, container, _ := strings.Cut(kind, "/")
+	switch {
+	case info.Video:
+		return "video/" + container
+	case info.Audio && container == "quicktime":
+		return "audio/mp4"
+	case info.Audio:
+		return "audio/" + container
+	}
+	return kind
+}
+
+// videoPreview returns the first frame of a video. A video does without one if ffmpeg is missing, busy
+// for too long, or cannot decode it.
+func (s *Service) videoPreview(ctx context.Context, m schema.Medium, file *os.File) (preview pictures.Picture) {
+	if s.cfg.FFmpeg == "" || m.Width == 0 {
+		return preview
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if s.ffmpeg.Acquire(ctx, 1) != nil {
+		return preview
+	}
+	defer s.ffmpeg.Release(1)
+	longest := max(m.Width, m.Height, pictures.PreviewSide)
+	fit := func(side int) int { return max(1, (side*pictures.PreviewSide+longest/2)/longest) }
+	if frame, err := recordings.Frame(ctx, s.cfg.FFmpeg, m.Type, file.Name(), fit(m.Width), fit(m.Height), s.cfg.MaxPixels); err == nil {
+		preview, _ = s.studio.Prepare(ctx, pictures.PNG, bytes.NewReader(frame), pictures.PreviewSide)
+	}
+	return preview
 }

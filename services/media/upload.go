@@ -18,18 +18,21 @@ import (
 	"grapevine/store"
 )
 
-// played are the types of videos and sounds that browsers play, by what mimetype calls them.
+const matroska = "video/x-matroska"
+
+// played are the containers of videos and sounds that browsers play, by what mimetype calls them.
 var played = map[string]string{
 	"video/mp4": "video/mp4", "video/webm": "video/webm", "video/quicktime": "video/quicktime", "video/ogg": "video/ogg",
 	"audio/mpeg": "audio/mpeg", "audio/ogg": "audio/ogg", "application/ogg": "audio/ogg", "audio/mp4": "audio/mp4", "audio/x-m4a": "audio/mp4",
 	"audio/aac": "audio/aac", "audio/flac": "audio/flac", "audio/wav": "audio/wav",
+	matroska: "video/webm", // what Chrome records H.264 in
 }
 
 // headBytes is how much of a file its type is told by.
 const headBytes = 3072
 
 // Upload keeps what r has, up to its end, for a post of who. A picture is turned upright, freed
-// of what it tells besides, and gets a preview. Videos and sounds are only freed of that.
+// of what it tells besides, and gets a preview. Videos and sounds lose their metadata, too, and are measured.
 func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, description string) (social.Media, error) {
 	if who.Anonymous() {
 		return social.Media{}, social.Errorf(social.Unauthenticated, "log in to upload")
@@ -51,12 +54,7 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 		}
 		return s.keepPicture(ctx, m, p)
 	}
-	f, err := s.recording(ctx, who.User, played[kind], body)
-	if err != nil {
-		return social.Media{}, err
-	}
-	m.Type, m.Size = played[kind], f.Size
-	return s.add(ctx, f.ID, m)
+	return s.keepRecording(ctx, m, kind, body)
 }
 
 // recognize returns the type of a file, by its beginning.
@@ -76,6 +74,9 @@ func recognize(r *bufio.Reader) (string, error) {
 		kind = pictures.HEIC
 	}
 	if played[kind] == "" && !pictures.Reads(kind) {
+		if len(head) >= 8 && string(head[4:8]) == "ftyp" { // any other brand of MP4, such as 3GP and M4V
+			return "video/mp4", nil
+		}
 		return "", social.InvalidField("file", "is %s; pictures are taken as JPEG, PNG, GIF, WebP, HEIC or AVIF, videos as MP4 or WebM, sounds as MP3, Ogg, AAC, FLAC or WAV", kind)
 	}
 	return kind, nil
@@ -85,30 +86,40 @@ func tooLarge(most int64) error {
 	return social.Errorf(social.TooLarge, "the file has more than %d MiB, which is the most here; make it smaller", most>>20)
 }
 
+// spool writes an upload to a temporary file, which the caller discards. Clients may be slow and many, so
+// what they send does not wait in memory.
+func (s *Service) spool(r io.Reader, most int64) (file *os.File, size int64, err error) {
+	if file, err = os.CreateTemp(s.cfg.Dir, "upload-*"); err != nil {
+		return nil, 0, fmt.Errorf("keep an upload: %w", err)
+	}
+	if size, err = io.Copy(file, io.LimitReader(r, most+1)); err != nil {
+		err = fmt.Errorf("keep an upload: %w", err)
+	} else if size > most {
+		err = tooLarge(most)
+	}
+	if err != nil {
+		discard(file)
+		return nil, 0, err
+	}
+	return file, size, nil
+}
+
+func discard(file *os.File) {
+	_ = file.Close()
+	_ = os.Remove(file.Name())
+}
+
 // picture reads a picture of a type that pictures knows. Side, if it is not 0, bounds its width
 // and height.
 func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side int) (pictures.Picture, error) {
-	// Clients may be slow and many, so what they send does not wait in memory.
-	file, err := os.CreateTemp(s.cfg.Dir, "upload-*")
+	file, size, err := s.spool(r, min(s.cfg.MaxBytes, maxPictureBytes))
 	if err != nil {
-		return pictures.Picture{}, fmt.Errorf("keep an upload: %w", err)
+		return pictures.Picture{}, err
 	}
-	defer os.Remove(file.Name())
-	defer file.Close()
-	most := min(s.cfg.MaxBytes, maxPictureBytes)
-	n, err := io.Copy(file, io.LimitReader(r, most+1))
-	if err != nil {
-		return pictures.Picture{}, fmt.Errorf("keep an upload: %w", err)
-	}
-	if n > most {
-		return pictures.Picture{}, tooLarge(most)
-	}
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return pictures.Picture{}, fmt.Errorf("keep an upload: %w", err)
-	}
+	defer discard(file)
 	waiting, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	p, err := s.studio.Prepare(waiting, kind, file, side)
+	p, err := s.studio.Prepare(waiting, kind, io.NewSectionReader(file, 0, size), side)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = social.Errorf(social.Overloaded, "many pictures are being uploaded; try again in a moment")
 	}
@@ -117,22 +128,21 @@ func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side in
 
 // keepPicture makes a file of a picture and its preview.
 func (s *Service) keepPicture(ctx context.Context, m schema.Medium, p pictures.Picture) (social.Media, error) {
-	both := io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview))
-	f, err := s.cfg.Files.Create(ctx, m.Owner, both, int64(len(p.Data)+len(p.Preview)))
+	m.Type, m.Size, m.Width, m.Height, m.BlurHash = p.Type, int64(len(p.Data)), p.Width, p.Height, p.BlurHash
+	m.PreviewType, m.PreviewSize = p.PreviewType, int64(len(p.Preview))
+	return s.add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview)))
+}
+
+// add keeps the media that m describes. Content has the original, and then the preview.
+func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
+	f, err := s.cfg.Files.Create(ctx, m.Owner, content, m.Size+m.PreviewSize)
 	if err != nil {
 		return social.Media{}, err
 	}
-	m.Type, m.Size, m.Width, m.Height, m.BlurHash = p.Type, int64(len(p.Data)), p.Width, p.Height, p.BlurHash
-	m.PreviewType, m.PreviewSize = p.PreviewType, int64(len(p.Preview))
-	return s.add(ctx, f.ID, m)
-}
-
-// add makes a file the media that m describes.
-func (s *Service) add(ctx context.Context, file string, m schema.Medium) (social.Media, error) {
 	fields := schema.EncodeMedium(m)
-	_, err := s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.File(file), Op: store.Update, If: store.IfExists, Fields: fields}}})
+	_, err = s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: schema.File(f.ID), Op: store.Update, If: store.IfExists, Fields: fields}}})
 	if err != nil {
-		return social.Media{}, fmt.Errorf("describe media %s: %w", file, err)
+		return social.Media{}, fmt.Errorf("describe media %s: %w", f.ID, err)
 	}
-	return schema.Shown(file, m), nil
+	return schema.Shown(f.ID, m), nil
 }

@@ -94,7 +94,7 @@ func (s *Service) exchange(ctx context.Context, who social.Identity, p *social.P
 	if len(has) == 0 && p.Text == "" {
 		return nil, social.InvalidField("media", "a post without text keeps at least one; or delete the post")
 	}
-	edit[0].Fields = append(edit[0].Fields, store.FieldValue{ID: schema.FieldMedia, Value: schema.EncodeMedia(has)})
+	edit[0].Fields = append(edit[0].Fields, schema.MediaFields(has)...)
 	had := p.Media
 	p.Media = has
 	return append(edit, changeMedia(p.ID, had, has)...), nil

@@ -5,15 +5,16 @@ import "strings"
 // Media is a picture, a video or a sound that was uploaded. Its URLs are paths on every
 // node.
 type Media struct {
-	ID          string `json:"id"`
-	Type        string `json:"type" doc:"The media type of what url has, such as image/jpeg. It may differ from that of the uploaded file."`
-	Size        int64  `json:"size" doc:"The bytes of what url has."`
-	Width       int    `json:"width,omitempty" doc:"In pixels, of a picture."`
-	Height      int    `json:"height,omitempty"`
-	URL         string `json:"url" doc:"A path on any node. Whoever has it can load the file, without a token; only those who may see the post learn it."`
-	PreviewURL  string `json:"preview_url,omitempty" doc:"The same for a picture of at most 800 × 800 pixels; for a small one it is url."`
-	BlurHash    string `json:"blurhash,omitempty" doc:"What to show while the picture loads: see blurha.sh."`
-	Description string `json:"description" doc:"What is to be seen or heard, for those who cannot."`
+	ID          string  `json:"id"`
+	Type        string  `json:"type" doc:"The media type of what url has, such as image/jpeg. It may differ from that of the uploaded file."`
+	Size        int64   `json:"size" doc:"The bytes of what url has."`
+	Width       int     `json:"width,omitempty" doc:"In pixels, of a picture or video as it is shown."`
+	Height      int     `json:"height,omitempty"`
+	Duration    float64 `json:"duration,omitempty" doc:"In seconds, of a video or sound."`
+	URL         string  `json:"url" doc:"A path on any node. Whoever has it can load the file, without a token; only those who may see the post learn it."`
+	PreviewURL  string  `json:"preview_url,omitempty" doc:"The same for a picture of at most 800 × 800 pixels; for a small picture it is url. For a video it is the first frame, if the node that took it has ffmpeg."`
+	BlurHash    string  `json:"blurhash,omitempty" doc:"What to show while the picture loads: see blurha.sh."`
+	Description string  `json:"description" doc:"What is to be seen or heard, for those who cannot."`
 }
 
 // IsPicture reports whether m is a picture.

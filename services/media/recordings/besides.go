@@ -24,13 +24,9 @@ func Besides(kind string, r io.ReadSeeker) ([]Span, error) {
 	if !isMP4(kind) {
 		return nil, nil
 	}
-	size, err := r.Seek(0, io.SeekEnd)
-	if err != nil {
-		return nil, err
-	}
-	f := film{r: r}
-	if err := f.read(box{to: size}, nil); err != nil {
-		return nil, err
+	f := film{source: open(r)}
+	if err := f.read(box{to: f.size}, nil); f.err != nil || err != nil {
+		return nil, cmp.Or(f.err, err)
 	}
 	if f.others && f.fragments {
 		return nil, ErrUnclear
@@ -59,12 +55,6 @@ func Blank(r io.Reader, spans []Span) io.Reader {
 	}}
 }
 
-// box is a box of MP4. Its content lies between two places of the file.
-type box struct {
-	name     string
-	from, to int64
-}
-
 // within has the boxes that lead to the tracks, and the box that each is in.
 var within = map[string]string{
 	"moof": "", "moov": "", "trak": "moov", "mdia": "trak", "hdlr": "mdia", "minf": "mdia", "stbl": "minf",
@@ -73,7 +63,7 @@ var within = map[string]string{
 
 // film finds tracks.
 type film struct {
-	r         io.ReadSeeker
+	*source
 	fragments bool
 	others    bool // there are tracks besides pictures and sound
 	besides   []Span
@@ -82,26 +72,11 @@ type film struct {
 // read reads the boxes in another one. Track has those of the present track, by their names. What
 // cannot be read has no tracks, neither here nor in a browser.
 func (f *film) read(in box, track map[string]box) error {
-	for at := in.from; at+8 <= in.to; {
-		head, err := f.bytes(at, min(16, in.to-at))
-		if err != nil {
-			return err
-		}
-		size, header := int64(binary.BigEndian.Uint32(head)), int64(8)
-		switch {
-		case size == 0:
-			size = in.to - at
-		case size == 1 && len(head) == 16:
-			size, header = int64(binary.BigEndian.Uint64(head[8:])), 16
-		}
-		if size < header || size > in.to-at {
-			return nil
-		}
-		b := box{string(head[4:8]), at + header, at + size}
-		at += size
+	for b := range f.boxes(in) {
 		if parent, ok := within[b.name]; !ok || parent != in.name {
 			continue
 		}
+		var err error
 		switch b.name {
 		case "moof":
 			f.fragments = true
@@ -122,15 +97,6 @@ func (f *film) read(in box, track map[string]box) error {
 	return nil
 }
 
-func (f *film) bytes(at, n int64) ([]byte, error) {
-	if _, err := f.r.Seek(at, io.SeekStart); err != nil {
-		return nil, err
-	}
-	b := make([]byte, n)
-	_, err := io.ReadFull(f.r, b)
-	return b, err
-}
-
 // maxTable bounds the bytes of a table: a sample a millisecond for an hour.
 const maxTable = 16 << 20
 
@@ -139,9 +105,9 @@ func (f *film) table(b box) ([]uint32, error) {
 	if b.to-b.from > maxTable {
 		return nil, fmt.Errorf("%w: its table %s has %d MiB", ErrUnclear, b.name, (b.to-b.from)>>20)
 	}
-	data, err := f.bytes(b.from, b.to-b.from)
-	if err != nil || len(data) < 8 {
-		return nil, errors.Join(ErrUnclear, err)
+	data := f.bytes(b.from, b.to-b.from)
+	if len(data) < 8 {
+		return nil, ErrUnclear
 	}
 	numbers := make([]uint32, len(data)/4-1)
 	for i := range numbers {

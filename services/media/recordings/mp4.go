@@ -3,7 +3,9 @@ package recordings
 import (
 	"bufio"
 	"encoding/binary"
+	"iter"
 	"math"
+	"math/bits"
 )
 
 func isMP4(kind string) bool {
@@ -49,4 +51,134 @@ func mp4(r *bufio.Reader) (part, error) {
 		return part{head: head, keep: size - int64(len(head))}, nil
 	}
 	return part{keep: size}, nil
+}
+
+// box is a box of MP4. Its content lies between two places of the file.
+type box struct {
+	name     string
+	from, to int64
+}
+
+// boxes returns the boxes in another one, up to the first that cannot be read.
+func (s *source) boxes(in box) iter.Seq[box] {
+	return func(yield func(box) bool) {
+		for at := in.from; at+8 <= in.to; {
+			size, header := s.big(at, 4), int64(8)
+			switch size {
+			case 0:
+				size = in.to - at
+			case 1:
+				size, header = s.big(at+8, 8), 16
+			}
+			if size < header || size > in.to-at || !yield(box{string(s.bytes(at+4, 4)), at + header, at + size}) {
+				return
+			}
+			at += size
+		}
+	}
+}
+
+// child returns the first box on a path of names. If there is none it returns an empty one at the end
+// of the file.
+func (s *source) child(in box, path ...string) box {
+	if len(path) == 0 {
+		return in
+	}
+	for b := range s.boxes(in) {
+		if b.name == path[0] {
+			return s.child(b, path[1:]...)
+		}
+	}
+	return box{from: s.size, to: s.size}
+}
+
+// afterTimes returns where a header goes on after its times of creation and change, and the size of times in it.
+func (s *source) afterTimes(header box) (at, size int64) {
+	size = 4 + 4*(s.big(header.from, 1)&1) // by its version
+	return header.from + 4 + 2*size, size
+}
+
+// mp4Track is the clock of a track.
+type mp4Track struct {
+	perSecond, ticks float64
+	sampleTicks      int64 // of a sample in a fragment that does not say
+}
+
+func (s *source) probeMP4() (info Info) {
+	const maxTracks = 64
+	file := box{to: s.size}
+	moov := s.child(file, "moov")
+	tracks := map[int64]*mp4Track{}
+	for trak := range s.boxes(moov) {
+		if trak.name != "trak" || len(tracks) == maxTracks {
+			continue
+		}
+		id, size := s.afterTimes(s.child(trak, "tkhd"))
+		switch handler := s.child(trak, "mdia", "hdlr").from + 8; {
+		case s.has(handler, "soun"):
+			info.Audio = true
+		case s.has(handler, "vide") && !info.Video:
+			matrix := id + 8 + size + 16
+			info.Video, info.Width, info.Height = true, int(s.big(matrix+36, 2)), int(s.big(matrix+40, 2))
+			if s.big(matrix, 4) == 0 && s.big(matrix+4, 4) != 0 { // a quarter turn
+				info.Width, info.Height = info.Height, info.Width
+			}
+		default:
+			continue
+		}
+		at, size := s.afterTimes(s.child(trak, "mdia", "mdhd"))
+		tracks[s.big(id, 4)] = &mp4Track{perSecond: float64(s.big(at, 4))}
+		if s.big(s.child(trak, "mdia", "minf", "stbl", "stts").from+4, 4) > 0 { // it has samples outside of fragments
+			tracks[s.big(id, 4)].ticks = float64(s.big(at+4, size))
+		}
+	}
+	mvex := s.child(moov, "mvex")
+	if mvex.name == "" {
+		at, size := s.afterTimes(s.child(moov, "mvhd"))
+		info.Duration = duration(float64(s.big(at+4, size)), float64(s.big(at, 4)))
+		return info
+	}
+	// Browsers record in fragments, and write the header before they know the duration.
+	for b := range s.boxes(mvex) {
+		if t := tracks[s.big(b.from+4, 4)]; b.name == "trex" && t != nil {
+			t.sampleTicks = s.big(b.from+12, 4)
+		}
+	}
+	for moof := range s.boxes(file) {
+		if moof.name == "moof" {
+			for traf := range s.boxes(moof) {
+				s.addFragment(traf, tracks)
+			}
+		}
+	}
+	for _, t := range tracks {
+		info.Duration = max(info.Duration, duration(t.ticks, t.perSecond))
+	}
+	return info
+}
+
+// addFragment adds the duration of a fragment to its track. Flags say which fields a box has.
+func (s *source) addFragment(traf box, tracks map[int64]*mp4Track) {
+	tfhd := s.child(traf, "tfhd").from
+	t := tracks[s.big(tfhd+4, 4)]
+	if traf.name != "traf" || t == nil {
+		return
+	}
+	each := t.sampleTicks
+	if flags := s.big(tfhd, 4); flags&8 != 0 {
+		each = s.big(tfhd+8+8*(flags&1)+2*(flags&2), 4)
+	}
+	for run := range s.boxes(traf) {
+		flags, samples := s.big(run.from, 4), s.big(run.from+4, 4)
+		switch {
+		case run.name != "trun":
+		case flags&0x100 == 0:
+			t.ticks += float64(samples) * float64(each)
+		default: // each sample has a duration, and up to three more fields
+			stride := 4 * int64(bits.OnesCount64(uint64(flags&0xf00)))
+			for at := run.from + 8 + 4*(flags&1) + flags&4; at < run.to; at += stride {
+				t.ticks += float64(s.big(at, 4))
+			}
+		}
+	}
 }

@@ -1,6 +1,7 @@
 // Package recordings frees videos and sounds that people upload of what they tell besides: place
 // and time, device, titles, comments, covers. What is to be seen and heard stays as it is, byte
-// for byte and in its place, so nothing has to be encoded or kept in memory.
+// for byte and in its place, so nothing has to be encoded or kept in memory. It also reads their
+// tracks, size and duration from the headers, and has ffmpeg extract a frame.
 package recordings
 
 import (

@@ -68,5 +68,8 @@ func FuzzClean(f *testing.F) {
 		if cleaned := clean(t, kind, bytes.NewReader(file)); len(cleaned) != len(file) {
 			t.Errorf("%d bytes became %d", len(file), len(cleaned))
 		}
+		if info, err := recordings.Probe(kind, bytes.NewReader(file)); err != nil || info.Duration < 0 || info.Width < 0 {
+			t.Errorf("it is described as %+v, %v", info, err)
+		}
 	})
 }

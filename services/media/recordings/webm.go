@@ -2,7 +2,11 @@ package recordings
 
 import (
 	"bufio"
+	"cmp"
+	"math"
 	"math/bits"
+	"slices"
+	"strings"
 )
 
 // The elements of WebM that matter here.
@@ -76,4 +80,57 @@ func number(b []byte) (n uint64, length int) {
 		n = n<<8 | uint64(c)
 	}
 	return n, length
+}
+
+// playable are the codecs of Matroska that browsers record or play.
+var playable = []string{"V_VP8", "V_VP9", "V_AV1", "V_MPEG4/ISO/AVC", "V_MPEGH/ISO/HEVC", "A_OPUS", "A_VORBIS", "A_AAC", "A_MPEG/L3", "A_FLAC", "A_PCM/"}
+
+// probeWebM reads the elements in order, without regard to their nesting: browsers write segments and
+// clusters of unknown size, and no duration, so that the time of the last block stands for it.
+func (s *source) probeWebM() (info Info) {
+	const (
+		tracks, track, video, blockGroup                     = 0x1654ae6b, 0xae, 0xe0, 0xa0
+		tickLength, length, codec, clusterTime               = 0x2ad7b1, 0x4489, 0x86, 0xe7
+		width, height, displayWidth, displayHeight           = 0xb0, 0xba, 0x54b0, 0x54ba
+		block, simpleBlock, projection, roll, nanosPerSecond = 0xa1, 0xa3, 0x7670, 0x7675, 1e9
+	)
+	values := map[uint64]float64{tickLength: 1e6}
+	last := 0.0
+	for at := int64(0); at < s.size; {
+		b := s.bytes(at, 16)
+		id, idBytes := number(b)
+		coded, sizeBytes := number(b[idBytes:])
+		if idBytes == 0 || sizeBytes == 0 {
+			break
+		}
+		size := int64(coded &^ (1 << (7 * sizeBytes)))
+		at += int64(idBytes + sizeBytes)
+		switch id {
+		case ebmlSegment, ebmlInfo, ebmlCluster, tracks, track, video, projection, blockGroup:
+			continue
+		case codec:
+			name := string(s.bytes(at, min(size, 32)))
+			info.Video, info.Audio = info.Video || strings.HasPrefix(name, "V_"), info.Audio || strings.HasPrefix(name, "A_")
+			info.Unplayable = info.Unplayable || !slices.ContainsFunc(playable, func(p string) bool { return strings.HasPrefix(name, p) })
+		case tickLength, clusterTime, width, height, displayWidth, displayHeight:
+			values[id] = float64(s.big(at, min(size, 8)))
+		case length, roll:
+			if values[id] = math.Float64frombits(uint64(s.big(at, 8))); size == 4 {
+				values[id] = float64(math.Float32frombits(uint32(s.big(at, 4))))
+			}
+		case block, simpleBlock: // the number of its track, then its time within the cluster
+			_, n := number(s.bytes(at, 8))
+			last = max(last, values[clusterTime]+float64(int16(s.big(at+int64(n), 2))))
+		}
+		at += size
+	}
+	info.Duration = duration(cmp.Or(values[length], last), nanosPerSecond/values[tickLength])
+	info.Width, info.Height = int(values[width]), int(values[height])
+	if values[displayWidth] > 0 && values[displayHeight] > 0 {
+		info.Width = int(math.Round(values[height] * values[displayWidth] / values[displayHeight]))
+	}
+	if math.Abs(values[roll]) == 90 {
+		info.Width, info.Height = info.Height, info.Width
+	}
+	return info
 }

@@ -60,18 +60,19 @@ const FieldRepeated uint8 = 1
 
 // The fields of a post row.
 const (
-	FieldEdit         uint8 = 1
-	FieldEditMentions uint8 = 2 // the users that the text of FieldEdit mentions; valid if both are of one write. An edit row has it, too
-	FieldNamed        uint8 = 3 // whom the text calls by which name; valid if it is of the write of FieldEdit or there is none. See Named
-	FieldMedia        uint8 = 4 // all pictures, videos and sounds of the post
-	FieldWarning      uint8 = 5
-	FieldSensitive    uint8 = 6
-	FieldMarked       uint8 = 7 // as sensitive, by a moderator
-	FieldPoll         uint8 = 8
-	FieldQuote        uint8 = 9
-	FieldPinned       uint8 = 10
-	FieldRepostOf     uint8 = 20
-	FieldImported     uint8 = 32
+	FieldEdit          uint8 = 1
+	FieldEditMentions  uint8 = 2 // the users that the text of FieldEdit mentions; valid if both are of one write. An edit row has it, too
+	FieldNamed         uint8 = 3 // whom the text calls by which name; valid if it is of the write of FieldEdit or there is none. See Named
+	FieldMedia         uint8 = 4 // all pictures, videos and sounds of the post
+	FieldWarning       uint8 = 5
+	FieldSensitive     uint8 = 6
+	FieldMarked        uint8 = 7 // as sensitive, by a moderator
+	FieldPoll          uint8 = 8
+	FieldQuote         uint8 = 9
+	FieldPinned        uint8 = 10
+	FieldMediaDuration uint8 = 15 // of its video or sound
+	FieldRepostOf      uint8 = 20
+	FieldImported      uint8 = 32
 )
 
 // The fields of an author post row besides FieldGone: what else is derived from the post.
@@ -117,6 +118,7 @@ const (
 	FieldMedium      uint8 = 10 // what picture, video or sound the file is
 	FieldDescription uint8 = 11 // of what is to be seen or heard
 	FieldUsedBy      uint8 = 12 // the post or account that shows the file
+	FieldDuration    uint8 = 15 // of a video or sound, in seconds
 )
 
 // The fields of a bucket row.
@@ -173,7 +175,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
-		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldRepostOf: "repost of", FieldImported: "imported",
+		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions"},
@@ -187,7 +189,7 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldMatter: "matter", FieldAct: "act"},
 	FamilyFile: {
-		FieldContent: "content", FieldKept: "kept", FieldDue: "due to go", FieldHeld: "held for", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by",
+		FieldContent: "content", FieldKept: "kept", FieldDue: "due to go", FieldHeld: "held for", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
 	},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},
 	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},

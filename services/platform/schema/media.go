@@ -2,6 +2,8 @@ package schema
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -9,7 +11,7 @@ import (
 )
 
 // Medium is what the row of a file says if the file is a picture, a video or a sound. The
-// preview of a picture, if it has one of its own, follows in the same file.
+// preview of a picture or video, if it has one of its own, follows in the same file.
 type Medium struct {
 	social.Media
 	Owner       string // the account that uploaded it
@@ -55,13 +57,25 @@ func ProfilePicture(user, file string) store.Key { return pair(FamilyProfilePict
 
 // EncodeMedium returns the fields that make a file media.
 func EncodeMedium(m Medium) []store.FieldValue {
-	return []store.FieldValue{
+	fields := []store.FieldValue{
 		{ID: FieldMedium, Value: encode(mediumRecord{
 			Version: mediumVersion, Owner: m.Owner, Type: m.Type, Size: m.Size, Width: m.Width, Height: m.Height,
 			BlurHash: m.BlurHash, PreviewType: m.PreviewType, PreviewSize: m.PreviewSize,
 		})},
 		{ID: FieldDescription, Value: []byte(m.Description)},
 	}
+	if m.Duration > 0 {
+		fields = append(fields, Text(FieldDuration, formatSeconds(m.Duration)))
+	}
+	return fields
+}
+
+// formatSeconds and parseSeconds convert a duration, which is kept as a number of milliseconds.
+func formatSeconds(seconds float64) string { return strconv.FormatFloat(seconds*1000, 'f', 0, 64) }
+
+func parseSeconds(text string) float64 {
+	milliseconds, _ := strconv.ParseUint(text, 10, 64) // 0 if there is none
+	return float64(milliseconds) / 1000
 }
 
 // DecodeMedium reads the row of a file. Ok is false if the file is not media.
@@ -79,6 +93,7 @@ func DecodeMedium(file string, row crdt.Row) (m Medium, ok bool, err error) {
 	return Medium{
 		Media: shownMedia(social.Media{
 			ID: file, Type: rec.Type, Size: rec.Size, Width: rec.Width, Height: rec.Height, BlurHash: rec.BlurHash, Description: string(description.Value),
+			Duration: parseSeconds(TextOf(row, FieldDuration)),
 		}, rec.PreviewSize > 0),
 		Owner: rec.Owner, PreviewType: rec.PreviewType, PreviewSize: rec.PreviewSize, UsedBy: string(usedBy.Value),
 	}, true, nil
@@ -93,14 +108,16 @@ func Shown(file string, m Medium) social.Media {
 // shownMedia adds the URLs to m.
 func shownMedia(m social.Media, hasPreview bool) social.Media {
 	m.URL = social.MediaURL(m.ID, false)
-	if m.IsPicture() {
+	if m.IsPicture() || hasPreview {
 		m.PreviewURL = social.MediaURL(m.ID, hasPreview)
 	}
 	return m
 }
 
-// EncodeMedia returns the value of a post's FieldMedia.
-func EncodeMedia(all []social.Media) []byte {
+// MediaFields returns the fields of a post that has these media. The duration of its video or sound has a
+// field of its own, since older builds refuse longer records. It names the file, because they leave it
+// as it is when they exchange media.
+func MediaFields(all []social.Media) []store.FieldValue {
 	records := make([]postMediaRecord, len(all))
 	for i, m := range all {
 		records[i] = postMediaRecord{
@@ -108,10 +125,14 @@ func EncodeMedia(all []social.Media) []byte {
 			BlurHash: m.BlurHash, HasPreview: m.PreviewURL != "" && m.PreviewURL != m.URL, Description: m.Description,
 		}
 	}
-	return encode(records)
+	fields := []store.FieldValue{{ID: FieldMedia, Value: encode(records)}}
+	if len(all) == 1 && all[0].Duration > 0 {
+		fields = append(fields, Text(FieldMediaDuration, all[0].ID+" "+formatSeconds(all[0].Duration)))
+	}
+	return fields
 }
 
-func decodeMedia(value []byte) ([]social.Media, error) {
+func decodeMedia(value []byte, duration string) ([]social.Media, error) {
 	var records []postMediaRecord
 	if err := decoding.Unmarshal(value, &records); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
@@ -123,6 +144,7 @@ func decodeMedia(value []byte) ([]social.Media, error) {
 		}
 		all = append(all, shownMedia(social.Media{
 			ID: r.ID, Type: r.Type, Size: r.Size, Width: r.Width, Height: r.Height, BlurHash: r.BlurHash, Description: r.Description,
+			Duration: parseSeconds(strings.TrimPrefix(duration, r.ID+" ")),
 		}, r.HasPreview))
 	}
 	return all, nil

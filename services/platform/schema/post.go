@@ -260,7 +260,7 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 // Extras returns the fields of the row of a new post for what it has besides its text.
 func Extras(p social.Post) (fields []store.FieldValue) {
 	if len(p.Media) > 0 {
-		fields = append(fields, store.FieldValue{ID: FieldMedia, Value: EncodeMedia(p.Media)})
+		fields = append(fields, MediaFields(p.Media)...)
 	}
 	if p.Poll != nil {
 		fields = append(fields, store.FieldValue{ID: FieldPoll, Value: Document(p.Poll)})
@@ -280,7 +280,7 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
 	p.Sensitive = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked)
 	if f, ok := row.Field(FieldMedia); ok {
-		if p.Media, err = decodeMedia(f.Value); err != nil {
+		if p.Media, err = decodeMedia(f.Value, TextOf(row, FieldMediaDuration)); err != nil {
 			return fmt.Errorf("media of post %s: %w", p.ID, err)
 		}
 	}

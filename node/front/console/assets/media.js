@@ -44,7 +44,11 @@ const picture = (m) => el('a', { class: 'picture', href: m.url, target: '_blank'
   el('img', { src: m.preview_url, alt: m.description, title: m.description || false, width: m.width, height: m.height, loading: 'lazy' }),
   m.blurhash && m.type === 'image/jpeg' && blur(m.blurhash)); // others may be transparent
 
-const player = (m) => el(m.type.startsWith('video/') ? 'video' : 'audio', { src: m.url, controls: true, preload: 'metadata', 'aria-label': m.description || false, title: m.description || false });
+// A video has its place on the page before it loads.
+const player = (m) => el(m.type.startsWith('video/') ? 'video' : 'audio', {
+  src: m.url, controls: true, poster: m.preview_url ?? false, width: m.width ?? false, height: m.height ?? false,
+  preload: 'metadata', 'aria-label': m.description || false, title: m.description || false,
+});
 
 // gallery shows the media of a post.
 export const gallery = (all) => all?.length > 0 && el('div', { class: `media of${all.length}` }, all.map((m) => (isPicture(m) ? picture(m) : player(m))));
@@ -63,7 +67,7 @@ export function tray(id, box, begun, changed) {
       item.ready = call('PATCH', `/v1/media/${part(m.id)}`, { description: description.value }).then((now) => { item.media = now; changed(); });
       item.ready.catch((error) => say(error.message, true));
     } });
-    item.row.replaceChildren(isPicture(m) ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, m.type), description, remover(item));
+    item.row.replaceChildren(m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, m.type), description, remover(item));
   }
   const remover = (item) => el('button', { type: 'button', class: 'quiet', 'aria-label': 'Remove', onclick() {
     item.row.remove();

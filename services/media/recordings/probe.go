@@ -1,0 +1,201 @@
+package recordings
+
+import (
+	"bytes"
+	"encoding/binary"
+	"io"
+	"time"
+)
+
+// Info is what a recording contains. What its file does not say is zero.
+type Info struct {
+	Video, Audio  bool
+	Unplayable    bool // it has a track of Matroska that browsers do not play
+	Width, Height int  // as it is shown: rotated, and with square pixels
+	Duration      time.Duration
+}
+
+// Probe reads the headers of a recording, whose container is given by a media type. It decodes nothing.
+// Its error is that of the reader.
+func Probe(kind string, r io.ReadSeeker) (info Info, err error) {
+	s := open(r)
+	switch {
+	case isMP4(kind):
+		info = s.probeMP4()
+	case kind == "video/webm":
+		info = s.probeWebM()
+	case kind == "audio/ogg", kind == "video/ogg":
+		info = s.probeOgg()
+	case kind == "audio/wav":
+		info = s.probeWAV()
+	default:
+		info = s.probeTagged()
+	}
+	const maxSide = 1 << 16
+	if min(info.Width, info.Height) < 1 || max(info.Width, info.Height) > maxSide {
+		info.Width, info.Height = 0, 0
+	}
+	return info, s.err
+}
+
+// duration returns how long some ticks take, 0 if that is not plausible.
+func duration(ticks, perSecond float64) time.Duration {
+	const longest = 1000 * time.Hour
+	if seconds := ticks / perSecond; seconds > 0 && seconds < longest.Seconds() {
+		return time.Duration(seconds * float64(time.Second))
+	}
+	return 0
+}
+
+// source reads a file at any place. It remembers the first error, and reads zeros after that.
+type source struct {
+	r      io.ReadSeeker
+	size   int64
+	err    error
+	window []byte // what the file has at from
+	from   int64
+}
+
+func open(r io.ReadSeeker) *source {
+	s := &source{r: r}
+	s.size, s.err = r.Seek(0, io.SeekEnd)
+	return s
+}
+
+// bytes returns n bytes, which are zeros beyond the end of the file.
+func (s *source) bytes(at, n int64) []byte {
+	if at < s.from || at-s.from > int64(len(s.window))-n {
+		s.from, s.window = at, make([]byte, max(n, 4096))
+		if s.err == nil && at >= 0 && at < s.size {
+			if _, s.err = s.r.Seek(at, io.SeekStart); s.err == nil {
+				_, s.err = io.ReadFull(s.r, s.window[:min(int64(len(s.window)), s.size-at)])
+			}
+		}
+	}
+	return s.window[at-s.from:][:n]
+}
+
+// has reports whether the file has a text at a place.
+func (s *source) has(at int64, text string) bool {
+	return string(s.bytes(at, int64(len(text)))) == text
+}
+
+// big returns a big-endian number of up to 8 bytes.
+func (s *source) big(at, size int64) (n int64) {
+	for _, b := range s.bytes(at, size) {
+		n = n<<8 | int64(b)
+	}
+	return n
+}
+
+// little returns a little-endian number of up to 8 bytes.
+func (s *source) little(at, size int64) int64 {
+	var b [8]byte
+	copy(b[:], s.bytes(at, size))
+	return int64(binary.LittleEndian.Uint64(b[:]))
+}
+
+func (s *source) probeWAV() Info {
+	var bytesPerSecond int64
+	for at := int64(12); at+8 <= s.size; {
+		size := s.little(at+4, 4)
+		switch {
+		case s.has(at, "fmt "):
+			bytesPerSecond = s.little(at+16, 4)
+		case s.has(at, "data"):
+			if left := s.size - at - 8; size == 0 || size > left { // written to a pipe
+				size = left
+			}
+			return Info{Audio: true, Duration: duration(float64(size), float64(bytesPerSecond))}
+		}
+		at += 8 + size + size&1
+	}
+	return Info{}
+}
+
+// probeTagged reads FLAC, MP3 and AAC, after their ID3 tags.
+func (s *source) probeTagged() Info {
+	at := int64(0)
+	for s.has(at, "ID3") {
+		b := s.bytes(at+6, 4)
+		at += 10 + (int64(b[0]&127)<<21 | int64(b[1]&127)<<14 | int64(b[2]&127)<<7 | int64(b[3]&127))
+	}
+	if s.has(at, "fLaC") {
+		stream := uint64(s.big(at+18, 8)) // the rate in 20 bits, 8 others, and the samples in 36
+		return Info{Audio: true, Duration: duration(float64(stream&(1<<36-1)), float64(stream>>44))}
+	}
+	seconds := 0.0
+	for at < s.size {
+		size, length := audioFrame(s.bytes(at, 7))
+		at, seconds = at+max(size, 1), seconds+length
+	}
+	return Info{Audio: true, Duration: duration(seconds, 1)}
+}
+
+// audioFrame returns the size and the seconds of the frame of MP3 or AAC that b begins, 0 if it begins none.
+func audioFrame(b []byte) (size int64, seconds float64) {
+	const mpeg1, layer3 = 3, 1
+	if b[0] != 0xff || b[1]&0xe0 != 0xe0 {
+		return 0, 0
+	}
+	if b[1]&0x16 == 0x10 { // AAC in ADTS
+		rate := [16]float64{96000, 88200, 64000, 48000, 44100, 32000, 24000, 22050, 16000, 12000, 11025, 8000, 7350}[b[2]>>2&15]
+		if rate == 0 {
+			return 0, 0
+		}
+		return int64(b[3]&3)<<11 | int64(b[4])<<3 | int64(b[5]>>5), 1024 * float64(b[6]&3+1) / rate
+	}
+	version := b[1] >> 3 & 3
+	rate := [4]int64{44100, 48000, 32000}[b[2]>>2&3] >> [4]int{2, 63, 1, 0}[version]
+	samples, kbits := int64(576), [16]int64{0, 8, 16, 24, 32, 40, 48, 56, 64, 80, 96, 112, 128, 144, 160}[b[2]>>4]
+	if version == mpeg1 {
+		samples, kbits = 1152, [16]int64{0, 32, 40, 48, 56, 64, 80, 96, 112, 128, 160, 192, 224, 256, 320}[b[2]>>4]
+	}
+	if b[1]>>1&3 != layer3 || rate == 0 || kbits == 0 {
+		return 0, 0
+	}
+	return samples*kbits*125/rate + int64(b[2]>>1&1), float64(samples) / float64(rate)
+}
+
+// probeOgg reads the first page of each stream, which names its codec, and the positions in the others.
+func (s *source) probeOgg() (info Info) {
+	const fixed, begins, maxStreams = 27, 2, 64
+	clocks := map[int64]func(position int64) time.Duration{}
+	for at := int64(0); s.has(at, "OggS"); {
+		serial, segments := s.little(at+14, 4), s.big(at+26, 1)
+		body := at + fixed + segments
+		if s.big(at+5, 1)&begins != 0 && len(clocks) < maxStreams {
+			clocks[serial] = s.oggStream(body, &info)
+		} else if clock, position := clocks[serial], s.little(at+6, 8); clock != nil && position > 0 {
+			info.Duration = max(info.Duration, clock(position))
+		}
+		for _, n := range s.bytes(at+fixed, segments) {
+			body += int64(n)
+		}
+		at = body
+	}
+	return info
+}
+
+// oggStream adds to info the stream whose first packet is at a place, and returns what its positions mean.
+func (s *source) oggStream(at int64, info *Info) func(position int64) time.Duration {
+	var rate, skipped int64
+	switch head := s.bytes(at, 8); {
+	case bytes.HasPrefix(head, []byte("\x80theora")):
+		info.Video, info.Width, info.Height = true, int(s.big(at+14, 3)), int(s.big(at+17, 3))
+		perSecond, shift := float64(s.big(at+22, 4))/float64(s.big(at+26, 4)), s.big(at+40, 2)>>5&31
+		return func(p int64) time.Duration { return duration(float64(p>>shift+p&(1<<shift-1)), perSecond) }
+	case bytes.HasPrefix(head, []byte("\x01vorbis")):
+		rate = s.little(at+12, 4)
+	case bytes.HasPrefix(head, []byte("OpusHead")):
+		rate, skipped = 48000, s.little(at+10, 2)
+	case bytes.HasPrefix(head, []byte("\x7fFLAC")):
+		rate = s.big(at+27, 3) >> 4
+	case bytes.HasPrefix(head, []byte("Speex")):
+		rate = s.little(at+36, 4)
+	default:
+		return nil
+	}
+	info.Audio = true
+	return func(p int64) time.Duration { return duration(float64(p-skipped), float64(rate)) }
+}
