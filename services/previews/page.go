@@ -1,17 +1,23 @@
 package previews
 
 import (
+	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"io"
+	"maps"
 	"mime"
 	"net/url"
+	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
 	"golang.org/x/net/html/charset"
+	"golang.org/x/text/encoding/charmap"
 
 	"grapevine/services/social"
 )
@@ -27,11 +33,7 @@ func read(r io.Reader, contentType string) (social.Preview, error) {
 	if kind, _, err := mime.ParseMediaType(contentType); err != nil || kind != "text/html" && kind != "application/xhtml+xml" {
 		return social.Preview{}, errNoPage
 	}
-	r, err := charset.NewReader(r, contentType)
-	if err != nil {
-		return social.Preview{}, errNoPage // it is empty
-	}
-	said := head(html.NewTokenizer(r))
+	said := decodedHead(r, contentType)
 	p := social.Preview{
 		Title:       clean(cmp.Or(said["og:title"], said["twitter:title"], said["title"]), social.MaxPreviewTitle),
 		Description: clean(cmp.Or(said["og:description"], said["twitter:description"], said["description"]), social.MaxPreviewDescription),
@@ -41,6 +43,29 @@ func read(r io.Reader, contentType string) (social.Preview, error) {
 		return social.Preview{}, errNoTitle
 	}
 	return p, nil
+}
+
+// decodedHead is head for a page in any charset. That is the one of its byte order mark, of its
+// Content-Type, or of a meta element anywhere in its head; else UTF-8 if it is valid, or Windows-1252.
+func decodedHead(r io.Reader, contentType string) map[string]string {
+	page := bufio.NewReader(r)
+	mark, _ := page.Peek(3) // a page that cannot be read has no title
+	if known, _, certain := charset.DetermineEncoding(mark, contentType); certain {
+		return head(html.NewTokenizer(known.NewDecoder().Reader(page)))
+	}
+	var raw bytes.Buffer
+	said := head(html.NewTokenizer(io.TeeReader(page, &raw)))
+	_, params, _ := mime.ParseMediaType(said["content-type"])
+	declared, name := charset.Lookup(cmp.Or(said["charset"], params["charset"]))
+	switch {
+	case strings.HasPrefix(name, "utf-"): // markup that was read as ASCII is not in UTF-16, whatever it says
+		return said
+	case declared == nil && utf8.ValidString(strings.Join(slices.Collect(maps.Values(said)), " ")):
+		return said
+	case declared == nil:
+		declared = charmap.Windows1252
+	}
+	return head(html.NewTokenizer(declared.NewDecoder().Reader(&raw)))
 }
 
 // head returns what a page says of itself before its body begins, or as far as it comes:
@@ -69,7 +94,8 @@ func head(z *html.Tokenizer) map[string]string {
 				for _, a := range t.Attr {
 					of[a.Key] = a.Val
 				}
-				note(strings.ToLower(cmp.Or(of["property"], of["name"])), of["content"])
+				note(strings.ToLower(cmp.Or(of["property"], of["name"], of["http-equiv"])), of["content"])
+				note("charset", of["charset"])
 			}
 		}
 	}

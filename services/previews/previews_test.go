@@ -70,6 +70,7 @@ func TestAPageIsToldInItsOwnWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	const url = "https://www.example.org/a"
+	late := "<script>" + strings.Repeat(" ", 5000) + "</script>"
 	for name, c := range map[string]struct {
 		kind, text string
 		want       social.Preview
@@ -81,6 +82,10 @@ func TestAPageIsToldInItsOwnWords(t *testing.T) {
 		"the body says nothing":   {"text/html", `<title>a</title><body><meta property="og:title" content="by a reader"><svg><title>b</title></svg>`, social.Preview{Title: "a"}},
 		"a charset in the page":   {"text/html", latin, social.Preview{Title: "Größe – café"}},
 		"a charset in the header": {"text/html; charset=Shift_JIS", japan, social.Preview{Title: "葡萄"}},
+		"a late charset":          {"text/html", late + `<meta charset="UTF-8"><title>Größe</title>`, social.Preview{Title: "Größe"}},
+		"one after the title":     {"text/html", late + japan + `<meta http-equiv=Content-Type content="text/html; charset=shift_jis">`, social.Preview{Title: "葡萄"}},
+		"UTF-8 that is not named": {"text/html", late + `<title>Größe</title>`, social.Preview{Title: "Größe"}},
+		"Latin that is not named": {"text/html", late + "<title>Gr\xf6&szlig;e</title>", social.Preview{Title: "Größe"}},
 		"a long title is cut":     {"text/html", "<title>" + strings.Repeat("ü", 300) + "</title>", social.Preview{Title: strings.Repeat("ü", 199) + "…"}},
 		"XHTML":                   {"application/xhtml+xml; charset=utf-8", `<?xml version="1.0"?><html><head><title>x</title></head></html>`, social.Preview{Title: "x"}},
 	} {
