@@ -173,7 +173,7 @@ const (
 
 // version is the version of the text analysis. An index of another version would not
 // match queries.
-const version = "4"
+const version = "5"
 
 // ready opens the saved index on the first call, and rebuilds a damaged one.
 func (x *Indexer) ready() (err error) {

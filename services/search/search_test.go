@@ -757,3 +757,25 @@ func FuzzAnswer(f *testing.F) {
 		}
 	})
 }
+
+func TestAllWordsOfAPostAreFound(t *testing.T) {
+	simulate(t, 5, func(t *testing.T, w *world) {
+		ann := w.signUp("ann", "Ann")
+		id := w.post(ann, "which grape", social.Public)
+		w.write(schema.Set(schema.Post(id), schema.Extras(social.Post{
+			ContentWarning: "strong drink", Media: []social.Media{{ID: id, Description: "an oak barrel"}},
+			Poll: &social.Poll{Options: []social.PollOption{{Text: "merlot"}, {Text: "pinot noir"}}},
+		})...))
+		w.settle()
+		for _, query := range []string{"drink", "barrels", "merlot", `"pinot noir"`, "grape oak"} {
+			w.wants(anyone, query, "which grape")
+		}
+		for _, query := range []string{`"grape strong"`, `"merlot pinot"`, "grape -merlot"} {
+			w.wants(anyone, query)
+		}
+		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "oak"}, social.Cut{})
+		if err != nil || len(page.Items) != 1 || page.Items[0].Highlight != "an <mark>oak</mark> barrel" {
+			t.Errorf("%+v, %v", page.Items, err)
+		}
+	})
+}

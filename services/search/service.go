@@ -112,7 +112,7 @@ func findings(q *text.Query, posts []*social.Post) []*Finding {
 	out := make([]*Finding, len(posts))
 	for i, p := range posts {
 		if p != nil {
-			out[i] = &Finding{Post: p, Highlight: q.Highlight(p.Text)}
+			out[i] = &Finding{Post: p, Highlight: q.Highlight(p.Text, p.OtherTexts()...)}
 		}
 	}
 	return out

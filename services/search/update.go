@@ -128,7 +128,7 @@ func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
 		p.Tags[i] = cmp.Or(social.FoldTag(tag), tag) // an earlier build folded less
 	}
 	b.Put = append(b.Put, x.analyzer.Post(text.Post{
-		ID: p.ID, Author: p.Author, Text: p.Text, Tags: p.Tags,
+		ID: p.ID, Author: p.Author, Text: p.Text, More: p.OtherTexts(), Tags: p.Tags,
 		Public: p.Visibility == social.Public && standing != social.Silenced, Partition: x.partitionOf(p.ID),
 	}))
 }

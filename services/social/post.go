@@ -65,8 +65,18 @@ type NewPost struct {
 }
 
 // Texts returns all that the author has written in a post.
-func (p Post) Texts() []string {
-	texts := []string{p.ContentWarning, p.Text}
+func (p Post) Texts() []string { return p.appendAttached([]string{p.ContentWarning, p.Text}) }
+
+// OtherTexts returns Texts without the text itself, nil if the post has no other.
+func (p Post) OtherTexts() (texts []string) {
+	if p.ContentWarning != "" {
+		texts = append(texts, p.ContentWarning)
+	}
+	return p.appendAttached(texts)
+}
+
+// appendAttached appends the descriptions of the media and the options of the poll.
+func (p Post) appendAttached(texts []string) []string {
 	for _, m := range p.Media {
 		texts = append(texts, m.Description)
 	}

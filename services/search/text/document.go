@@ -31,6 +31,7 @@ func HasPositions(field string) bool { return field == fieldWord || field == con
 // Post holds the indexed data of a post.
 type Post struct {
 	ID, Author, Text string
+	More             []string // its content warning, descriptions of media and poll options
 	Tags             []string // folded
 	Public           bool     // or for the author and the followers
 	Partition        uint16
@@ -84,9 +85,20 @@ func (p Post) Document() Document { return new(Analyzer).Post(p) }
 // Post returns the document of a post, which is valid until Reset.
 func (a *Analyzer) Post(p Post) Document {
 	const usualOthers = 2
-	a.words = wordsIn(a.words, p.Text)
+	all := p.Text
+	for _, more := range p.More {
+		all += "\n" + more
+	}
+	a.words = wordsIn(a.words, all)
 	ws := a.words
-	language := languageOf(p.Text, ws)
+	language := languageOf(all, ws)
+	end, gaps := len(p.Text), 0 // a gap in the positions keeps a phrase within one text
+	for i := range ws {
+		for gaps < len(p.More) && ws[i].start > end {
+			end, gaps = end+1+len(p.More[gaps]), gaps+1
+		}
+		ws[i].at += uint32(gaps)
+	}
 	written, stems := take(&a.terms, len(ws)+usualOthers), take(&a.terms, len(ws)+usualOthers)
 	for i := range ws {
 		w := &ws[i]

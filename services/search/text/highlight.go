@@ -14,9 +14,16 @@ const snippet = 240
 
 // Highlight returns the part of a text around the first match as HTML. Matches are in
 // <mark>, and everything else is escaped, so a text cannot inject markup.
-func (q *Query) Highlight(s string) string {
+// If nothing in s matches, it takes the first of the other texts in which something does.
+func (q *Query) Highlight(s string, others ...string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	spans := q.spans(s)
+	for i := 0; len(spans) == 0 && i < len(others); i++ {
+		other := strings.ToValidUTF8(others[i], "\uFFFD")
+		if spans = q.spans(other); len(spans) > 0 {
+			s = other
+		}
+	}
 	from, to := window(s, spans)
 	var b strings.Builder
 	if from > 0 {
