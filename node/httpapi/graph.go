@@ -163,7 +163,7 @@ func (a *api) blockRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "mute-words", Method: http.MethodPut, Path: "/v1/users/{user}/muted-words", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Set the words that you mute: posts with them leave your timelines, searches and streams, and the replies under posts",
+		Summary: "Set the words that you mute: posts that have or quote them leave your timelines, searches, notifications and streams, and the replies under posts",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Body client.MutedWords

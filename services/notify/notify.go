@@ -20,11 +20,11 @@ import (
 
 // Posts renders posts.
 type Posts interface {
-	// Views returns posts in the order of ids, with nil for one that does not
-	// exist or that the viewer may not see.
-	Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
-	// Seen reports for each id whether Views would return the post.
-	Seen(ctx context.Context, viewer social.Identity, ids []string) ([]bool, error)
+	// Select returns posts in the order of ids, with nil for one that does not
+	// exist, that the viewer may not see, or that does not match f.
+	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
+	// Seen reports for each id whether Select would return the post.
+	Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
 	// Withheld returns the accounts that moderators keep from the viewer.
 	Withheld(ctx context.Context, viewer social.Identity, accounts []string) (map[string]bool, error)
 }

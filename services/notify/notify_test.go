@@ -350,3 +350,35 @@ func TestNobodyWithoutALogInIsToldAnything(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatIsMutedDoesNotComeThroughAMentionOrAQuote(t *testing.T) {
+	t.Parallel()
+	h := build(t)
+	ctx, bob, eve := t.Context(), h.signUp("bob"), h.signUp("eve")
+	h.must(h.users.MuteWords(ctx, h.ada, h.ada.User, []string{"spoiler"}))
+	h.must(h.graph.Mute(ctx, h.ada, h.ada.User, eve.User))
+	mention := func(n social.NewPost) (post, told string) {
+		p, err := h.posts.Create(ctx, bob, n)
+		h.must(err)
+		return p.ID, h.tell(schema.Told{Kind: social.NotifyMention, Actor: bob.User, Post: p.ID})
+	}
+	var muted []string
+	for _, n := range []social.NewPost{
+		{Text: "@ada a spoiler"},
+		{Text: "@ada", ContentWarning: "Spoiler"},
+		{Text: "@ada look", Quote: h.post(bob, "a spoiler", social.Public)},
+		{Text: "@ada look", Quote: h.post(eve, "hello", social.Public)},
+	} {
+		post, _ := mention(n)
+		muted = append(muted, post)
+	}
+	_, welcome := mention(social.NewPost{Text: "@ada look", Quote: h.post(bob, "hello", social.Public)})
+	like := h.tell(schema.Told{Kind: social.NotifyLike, Actor: bob.User, Post: h.post(h.ada, "my own spoiler", social.Public)})
+	if p := h.page(false, social.Cut{}); !slices.Equal(idsOf(p), []string{like, welcome}) || p.Unread != 2 {
+		t.Errorf("ada is told of %v, and %d are unread", idsOf(p), p.Unread)
+	}
+	home, err := h.posts.Select(ctx, h.ada, muted, social.PostFilter{Unmuted: true})
+	if err != nil || slices.ContainsFunc(home, func(p *social.Post) bool { return p != nil }) {
+		t.Errorf("a timeline shows %v, %v", home, err)
+	}
+}

@@ -104,7 +104,7 @@ func (s *Service) unread(ctx context.Context, who social.Identity, all []entry) 
 				n++
 			}
 		}
-		seen, err := s.posts.Seen(ctx, who, posts)
+		seen, err := s.posts.Seen(ctx, who, posts, social.PostFilter{Unmuted: true})
 		if err != nil {
 			return 0, err
 		}

@@ -144,7 +144,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, all items) ([]s
 			ids = append(ids, id)
 		}
 	}
-	posts, err := s.posts.Views(ctx, who, ids)
+	posts, err := s.posts.Select(ctx, who, ids, social.PostFilter{Unmuted: true})
 	if err != nil {
 		return nil, err
 	}

@@ -64,29 +64,49 @@ func (s *Service) unblocked(viewer social.Identity) func(ctx context.Context, id
 	}
 }
 
-// hideMuted clears posts, and reposts of posts, by users or with words that the viewer mutes.
+// hideMuted clears posts by users or with words that the viewer mutes, their reposts, and the posts of
+// others that quote them.
 func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
 	}
 	views := make([]*view, 0, len(seen))
-	for _, v := range seen {
-		if views = append(views, v.view); v.original != nil {
-			views = append(views, v.original)
-		}
-	}
-	muted, err := s.relations.Muted(ctx, viewer.User, authorsOf(viewer, views))
-	if err != nil && !errors.Is(err, store.ErrUnavailable) {
-		return err
-	}
-	self, err := s.self(ctx, viewer)
+	var quotes []string
+	var quoting []int // places in seen
 	for i, v := range seen {
 		if v.view == nil {
 			continue
 		}
-		p := &v.subject().post
-		if muted[v.post.Author] || muted[p.Author] || self.muted.Len() > 0 && p.Author != viewer.User && self.muted.In(p.Texts()...) {
+		if views = append(views, v.view); v.original != nil {
+			views = append(views, v.original)
+		}
+		if p := &v.subject().post; p.Quote != "" && p.Author != viewer.User {
+			quotes, quoting = append(quotes, p.Quote), append(quoting, i)
+		}
+	}
+	var quoted []*view
+	if len(quotes) > 0 {
+		var err error
+		if quoted, _, err = s.visible(ctx, viewer, quotes); err != nil && !errors.Is(err, store.ErrUnavailable) {
+			return err
+		}
+	}
+	muted, err := s.relations.Muted(ctx, viewer.User, authorsOf(viewer, append(views, quoted...)))
+	if err != nil && !errors.Is(err, store.ErrUnavailable) {
+		return err
+	}
+	self, err := s.self(ctx, viewer)
+	unwanted := func(v *view) bool {
+		return v != nil && v.post.Author != viewer.User && (muted[v.post.Author] || self.muted.Len() > 0 && self.muted.In(v.post.Texts()...))
+	}
+	for i, v := range seen {
+		if v.view != nil && (muted[v.post.Author] || unwanted(v.subject())) {
 			seen[i] = resolved{}
+		}
+	}
+	for i, v := range quoted {
+		if unwanted(v) {
+			seen[quoting[i]] = resolved{}
 		}
 	}
 	return err

@@ -113,10 +113,13 @@ func passes(v resolved, f social.PostFilter) bool {
 	return true
 }
 
-// Seen reports for each id whether Views would return the post to the viewer. It costs
-// less than Views.
-func (s *Service) Seen(ctx context.Context, viewer social.Identity, ids []string) ([]bool, error) {
+// Seen reports for each id whether Select would return the post to the viewer, given a filter that does
+// not ask for replies. It costs less than Select.
+func (s *Service) Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error) {
 	seen, err := s.resolve(ctx, viewer, ids)
+	if err == nil {
+		err = s.sift(ctx, viewer, seen, f)
+	}
 	if err != nil {
 		return nil, err
 	}

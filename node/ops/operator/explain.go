@@ -123,7 +123,7 @@ func (e *explanation) sees(k store.Key) bool {
 }
 
 func (e *explanation) seesPost(id string) bool {
-	seen, err := e.cfg.Posts.Seen(e.ctx, *e.viewer, []string{id})
+	seen, err := e.cfg.Posts.Seen(e.ctx, *e.viewer, []string{id}, social.PostFilter{})
 	return err == nil && seen[0]
 }
 

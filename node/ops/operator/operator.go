@@ -33,7 +33,7 @@ type Config struct {
 	Members   p2p.Members
 	// Posts tells which posts a viewer may see.
 	Posts interface {
-		Seen(ctx context.Context, viewer social.Identity, ids []string) ([]bool, error)
+		Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
 	}
 	// Reachable reports whether there is a connection to a peer.
 	Reachable func(p2p.NodeID) bool

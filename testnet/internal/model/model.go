@@ -288,8 +288,12 @@ func (m *Model) parent(viewer string, p *post) string {
 }
 
 // unmuted reports whether a viewer mutes neither the author of a post nor, if it is a
-// repost, the author of the original, nor a word of it.
+// repost, the author of the original, nor a word of it; nor the same of a post that another quotes.
 func (m *Model) unmuted(viewer, id string) bool {
 	u := m.users[viewer]
-	return u == nil || !u.mutes[m.posts[id].author] && !u.mutes[m.written(id).author] && !u.dislikes(m.written(id))
+	if u == nil {
+		return true
+	}
+	unwanted, w := func(p *post) bool { return u.mutes[p.author] || u.dislikes(p) }, m.written(id)
+	return !u.mutes[m.posts[id].author] && !unwanted(w) && (w.author == viewer || !m.sees(viewer, w.quote) || !unwanted(m.posts[w.quote]))
 }

@@ -106,7 +106,7 @@ func (m *Model) inbox(user string) []notice {
 	var all []notice
 	for c, t := range u.told {
 		from := u.prefers[c.kind]
-		hidden := m.blocked(user, c.actor) || m.withheld(user, c.actor) || u.mutes[c.actor] || c.post != "" && !m.sees(user, c.post)
+		hidden := m.blocked(user, c.actor) || m.withheld(user, c.actor) || u.mutes[c.actor] || c.post != "" && (!m.sees(user, c.post) || !m.unmuted(user, c.post))
 		if !hidden && from != social.NotifyOff && (from != social.NotifyFollowing || u.follows[c.actor]) {
 			all = append(all, notice{c, t})
 		}
