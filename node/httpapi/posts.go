@@ -40,7 +40,7 @@ func (a *api) postRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "edit-post", Method: http.MethodPatch, Path: "/v1/posts/{id}", Tags: tags,
 		Summary:     "Edit your post",
-		Description: "Hashtags and mentions follow the new text: newly mentioned users are notified, and notifications of users no longer mentioned disappear. The readers of a direct post never change.",
+		Description: "Hashtags and mentions follow the new text: newly mentioned users are notified, and notifications of users no longer mentioned disappear. The readers of a direct post never change. Once a poll has a vote, its text and media cannot be changed (409).",
 	}, a.editPost)
 	register(a, account, huma.Operation{
 		OperationID: "delete-post", Method: http.MethodDelete, Path: "/v1/posts/{id}", Tags: tags,

@@ -2,6 +2,7 @@ package posts_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -363,5 +364,24 @@ func TestAThreadIsShownInPartsThatMakeTheWhole(t *testing.T) {
 	for _, cursor := range []string{"x", ".", root.ID + ".", "~" + root.ID} {
 		_, err := f.Thread(t.Context(), f.eve, root.ID, social.Cut{Cursor: cursor})
 		wantKind(t, "cursor "+cursor, err, social.Invalid, "cursor")
+	}
+}
+
+func TestTheQuestionOfAPollStaysOnceSomebodyHasVoted(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	p := f.post(t, f.ann, social.NewPost{Text: "Red win?", Poll: &social.NewPoll{Options: []string{"yes", "no"}, EndsAt: time.Now().AddDate(9, 0, 0)}})
+	revise := func(patch social.PostPatch) error {
+		_, err := f.Revise(t.Context(), f.ann, p.ID, patch)
+		return err
+	}
+	if err := errors.Join(revise(social.PostPatch{Text: new("Red wine?")}), f.Vote(t.Context(), f.bob, p.ID, []int{0})); err != nil {
+		t.Fatal(err)
+	}
+	if err := revise(social.PostPatch{Text: new("Vinegar?")}); social.KindOf(err) != social.Conflict {
+		t.Errorf("another question: %v", err)
+	}
+	if err := revise(social.PostPatch{Text: new("Red wine?"), Media: &[]string{}, ContentWarning: new("drink")}); err != nil {
+		t.Errorf("a warning for the same question: %v", err)
 	}
 }

@@ -60,6 +60,23 @@ func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choi
 	return s.mark(ctx, store.Mutation{Key: schema.Vote(p.ID, who.User), Op: store.Put, Value: ballot})
 }
 
+// keepsQuestion fails with Conflict if a patch changes the text or the media of a poll that has votes.
+func (s *Service) keepsQuestion(ctx context.Context, p social.Post, patch social.PostPatch) error {
+	sameText := patch.Text == nil || *patch.Text == p.Text
+	sameMedia := patch.Media == nil || slices.EqualFunc(*patch.Media, p.Media, func(id string, m social.Media) bool { return id == m.ID })
+	if p.Poll == nil || sameText && sameMedia {
+		return nil
+	}
+	votes, err := s.rows.Scan(schema.Majority(ctx), schema.Of(schema.FamilyVote, p.ID, "", false, 1))
+	if err != nil {
+		return fmt.Errorf("read the votes of post %s: %w", p.ID, err)
+	}
+	if len(votes) > 0 {
+		return social.Errorf(social.Conflict, "people have voted, so the text and media of the poll stay as they are; reply to it, or delete it and ask again")
+	}
+	return nil
+}
+
 // result is the count of a poll. It is cached like the counts of a post.
 type result struct {
 	schema.Tally

@@ -238,6 +238,9 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if err := s.editable(ctx, p); err != nil {
 		return social.Post{}, err
 	}
+	if err := s.keepsQuestion(ctx, p, patch); err != nil {
+		return social.Post{}, err
+	}
 	t := p.Text
 	if patch.Text != nil {
 		t = *patch.Text

@@ -190,7 +190,7 @@ func (p *Player) edits(ctx context.Context, user, other string) error {
 		return nil
 	}
 	words := p.text(other)
-	return p.act(ctx, user, "edit", true, func(c *client.Client) error {
+	return p.act(ctx, user, "edit", len(p.Model.posts[id].votes) == 0 || words == p.Model.posts[id].text(), func(c *client.Client) error {
 		_, err := c.EditPost(ctx, id, words)
 		return err
 	}, func() { p.Model.edit(id, words) })
