@@ -105,3 +105,19 @@ func TestAnAuthorCannotUncoverWhatAModeratorCovered(t *testing.T) {
 		w.same("true food false", p.Sensitive, p.ContentWarning, sure(w.as("bob", 0).GetPost(w.t.Context(), post)).Sensitive)
 	})
 }
+
+func TestUnlockingApprovesThoseWhoWait(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		ctx, ada, bob := w.t.Context(), w.as("ada", 0), w.as("bob", 3)
+		w.done(ada.UpdateUser(ctx, client.Me, client.UserPatch{Locked: new(true)}))
+		post := sure(ada.Post(ctx, client.NewPost{Text: "among us", Visibility: social.Followers})).ID
+		w.rest()
+		w.done(bob.Follow(ctx, client.Me, "@ada"))
+		w.rest()
+		w.refused(404, "")(bob.GetPost(ctx, post))
+		w.done(ada.UpdateUser(ctx, client.Me, client.UserPatch{Locked: new(false)}))
+		w.rest()
+		w.done(bob.GetPost(ctx, post))
+		w.same("0 1", len(sure(ada.FollowRequests(ctx, firstPage)).Items), len(sure(bob.Home(ctx, firstPage)).Items))
+	})
+}

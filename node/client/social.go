@@ -47,7 +47,7 @@ type UserPatch struct {
 
 	Fields *[]social.ProfileField `json:"fields,omitempty" maxItems:"4" nullable:"false" doc:"Lines to add to the profile, such as a website or pronouns. They replace all that there are."`
 
-	Locked       *bool `json:"locked,omitempty" doc:"Whether you approve new followers. Your public posts stay public."`
+	Locked       *bool `json:"locked,omitempty" doc:"Whether you approve new followers. Your public posts stay public. Unlocking approves those who wait."`
 	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether search leaves out your account and your posts."`
 }
 

@@ -37,14 +37,19 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 		if other != schema.ReachLock {
 			return nil
 		}
+		if err := d.pages(schema.FamilyApplicant, schema.User(user), func(page []store.Entry) error { return d.approve(ctx, user, page...) }); err != nil {
+			return err
+		}
 		return d.pages(schema.FamilyFollower, schema.User(user), func(page []store.Entry) error { return d.vet(ctx, user, page...) })
 	case schema.FamilyAsked, schema.FamilyApplicant:
 		if !row.Exists() {
 			return nil
 		}
 		source, _, _ := schema.Pair(k)
-		_, err := d.refuse(ctx, user, other, k, source)
-		return err
+		if refused, err := d.refuse(ctx, user, other, k, source); err != nil || refused || k.Family == schema.FamilyAsked {
+			return err
+		}
+		return d.approve(ctx, user, store.Entry{Key: k, Row: row})
 	case schema.FamilyEnded:
 		return d.ended(ctx, k, row)
 	case schema.FamilyBlock:
@@ -117,6 +122,37 @@ func (d *derivation) vet(ctx context.Context, author string, followers ...store.
 		}
 		end := store.Mutation{Key: schema.Following(follower, author), Op: store.Remove, Ends: dots(follow.Births)}
 		if err := d.add(ctx, end, present(schema.Applied(follower, author), true)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// approve turns requests into follows if the author has unlocked the account. A request may also arrive
+// after that, from a node that had not heard of it.
+func (d *derivation) approve(ctx context.Context, author string, applicants ...store.Entry) error {
+	unlocked := func(account crdt.Row) bool { // and not just ignorant of its lock
+		_, everLocked := account.Field(schema.FieldLocked)
+		return everLocked && !schema.IsSet(account, schema.FieldLocked)
+	}
+	account, err := d.get(schema.User(author))
+	if err != nil || len(applicants) == 0 || !unlocked(account) {
+		return err
+	}
+	if account, err = d.surely(schema.User(author)); err != nil || !unlocked(account) { // it may be locked again
+		return err
+	}
+	for _, e := range applicants {
+		applicant := schema.Other(e.Key)
+		request, err := d.held(schema.Applied(applicant, author))
+		if err != nil {
+			return err
+		}
+		if !request.Exists() {
+			continue
+		}
+		follow := store.Mutation{Key: schema.Following(applicant, author), Op: store.Put, Value: schema.Approved}
+		if err := d.add(ctx, follow, store.Mutation{Key: schema.Applied(applicant, author), Op: store.Remove, Ends: dots(request.Births)}); err != nil {
 			return err
 		}
 	}

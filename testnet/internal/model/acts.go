@@ -217,15 +217,21 @@ func (p *Player) describes(ctx context.Context, user, _ string) error {
 	return p.update(ctx, user, client.UserPatch{DisplayName: &display, Bio: &bio})
 }
 
-func (p *Player) update(ctx context.Context, user string, patch client.UserPatch) error {
+func (p *Player) update(ctx context.Context, id string, patch client.UserPatch) error {
 	var now social.User
-	return p.act(ctx, user, "update", true, func(c *client.Client) (err error) {
-		now, err = c.UpdateUser(ctx, user, patch)
+	return p.act(ctx, id, "update", true, func(c *client.Client) (err error) {
+		now, err = c.UpdateUser(ctx, id, patch)
 		return err
 	}, func() {
-		u := p.Model.users[user]
+		u := p.Model.users[id]
 		u.name, u.display, u.bio = now.Username, now.DisplayName, now.Bio
 		u.locked, u.unsearchable = now.Locked, now.Unsearchable
+		if waiting := p.Model.those(func(other *user) bool { return other.applied[u.id] }); !u.locked && len(waiting) > 0 {
+			for _, other := range waiting {
+				p.Model.Follow(other, u.id)
+			}
+			time.Sleep(consequenceTime) // the next act may rely on these follows
+		}
 	})
 }
 
