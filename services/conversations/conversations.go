@@ -122,7 +122,7 @@ type latest struct {
 // look takes further posts, newest first.
 func (l *latest) look(ctx context.Context, rows []entry, cursor string) error {
 	l.examined += len(rows)
-	rows = slices.DeleteFunc(rows, func(e entry) bool { return l.met[e.Conversation] })
+	rows = slices.DeleteFunc(slices.Clone(rows), func(e entry) bool { return l.met[e.Conversation] })
 	if len(rows) == 0 {
 		return nil
 	}
