@@ -67,6 +67,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	w.must(w.do("block", edge{ann.User, dan.User}))
 	w.must(w.do("block", edge{dan.User, ann.User}))
 	w.post(ann, social.NewPost{Text: "to bob", ReplyTo: bobs, Visibility: social.Followers})
+	w.post(ann, social.NewPost{Text: "to all", ReplyTo: bobs})
 	w.post(ann, social.NewPost{Text: "for @bob", Visibility: social.Direct})
 	synctest.Wait()
 	w.must(w.conversations().Read(ctx, ann, schema.ConversationID(ann.User, []string{bob.User}), ""))
@@ -93,6 +94,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	)
 	w.must(w.posts.Pin(ctx, ann, post))
 	w.write(append(schema.Filing(social.Report{ID: notice.ID, Kind: social.ReportComplaint, User: ann.User}), schema.Reached(ann.User, schema.ReachLock))...)
+	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true)), schema.Reached(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
@@ -268,8 +270,8 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			for _, e := range w.entries(before) {
-				if e.Key.Family == schema.FamilyLooseFile {
-					continue // services/platform/files removes it after a day
+				if e.Key.Family == schema.FamilyLooseFile || e.Key.Family == schema.FamilyNeverPublic {
+					continue // services/platform/files and services/changes remove them after a while
 				}
 				t.Errorf("%s, %v is left: %s", when, e.Key, schema.KindOf(e.Key.Family).Name)
 			}

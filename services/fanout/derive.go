@@ -61,6 +61,9 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 	if err := d.follow(ctx, k, row); err != nil {
 		return fmt.Errorf("consequences of %s: %w", k, err)
 	}
+	if err := d.withhold(ctx, store.Entry{Key: k, Row: row}); err != nil {
+		return fmt.Errorf("whether %s is counted: %w", k, err)
+	}
 	if err := d.tell(ctx, k); err != nil {
 		return fmt.Errorf("whom to tell of %s: %w", k, err)
 	}
@@ -79,6 +82,8 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 		return d.post(ctx, owner, other, row)
 	case schema.FamilyReposted:
 		return d.reposted(ctx, k, row)
+	case schema.FamilyWithheld:
+		return d.withheld(ctx, k, row)
 	case schema.FamilyEdit:
 		return d.edit(ctx, owner, other, row)
 	case schema.FamilyHighFollower:

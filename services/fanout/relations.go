@@ -34,6 +34,9 @@ func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) er
 	case schema.FamilyApplied:
 		return d.reverseUnlessBlocked(ctx, user, other, row, k, schema.Applicant(other, user))
 	case schema.FamilyReach:
+		if other == schema.ReachStanding {
+			return d.withholdAll(ctx, user)
+		}
 		if other != schema.ReachLock {
 			return nil
 		}

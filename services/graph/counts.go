@@ -18,19 +18,20 @@ const MaxCount = 1_000_000
 // counted holds cached counts and the time when they were computed.
 type counted struct {
 	social.RelationCounts
+	hidden  int // rows of suspended accounts
 	at      time.Time
 	version uint64 // of the rows, if another node owns them
 }
 
 // countedFamilies are those from which counts are made.
-var countedFamilies = []store.Family{schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked}
+var countedFamilies = []store.Family{schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked, schema.FamilyDiscounted}
 
 const countedBytes = 192
 
 func weighCounted(string, counted) uint32 { return countedBytes }
 
 // cheap reports whether the counts are quick to recompute.
-func (c counted) cheap() bool { return c.Following+c.Followers+c.Friends <= cheapCount }
+func (c counted) cheap() bool { return c.Following+c.Followers+c.Friends+c.hidden <= cheapCount }
 
 // Counts up to cheapCount are always current. Larger ones, which few accounts have, may
 // be up to costLife old: counting takes about 160 ns per row, so 16 ms for an account
@@ -40,7 +41,8 @@ const (
 	costLife   = 10 * time.Second
 )
 
-// Counts returns the numbers of followers, accounts followed and friends of a user.
+// Counts returns the numbers of followers, accounts followed and friends of a user, without
+// suspended accounts.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
 	slot := schema.User(user).Slot
 	version := cache.Version(ctx, s.subscriptions, slot, countedFamilies...)
@@ -50,8 +52,7 @@ func (s *Service) Counts(ctx context.Context, user string) (social.RelationCount
 	}
 	drops := s.counts.Drops(user)
 	c := counted{at: s.now(), version: version}
-	var err error
-	if c.RelationCounts, err = s.count(ctx, user); err != nil {
+	if err := s.count(ctx, user, &c); err != nil {
 		return c.RelationCounts, err
 	}
 	if current || !c.cheap() {
@@ -67,14 +68,31 @@ func (s *Service) recount(user string) {
 	}
 }
 
-func (s *Service) count(ctx context.Context, user string) (c social.RelationCounts, err error) {
-	for family, into := range map[store.Family]*int{schema.FamilyFollowing: &c.Following, schema.FamilyFollower: &c.Followers} {
-		if *into, err = s.rows.Count(ctx, schema.Of(family, user, "", false, MaxCount)); err != nil {
-			return c, fmt.Errorf("count relations of %s: %w", user, err)
+func (s *Service) count(ctx context.Context, user string, c *counted) error {
+	ranges := []store.Range{
+		schema.Of(schema.FamilyFollowing, user, "", false, MaxCount), schema.Of(schema.FamilyFollower, user, "", false, MaxCount),
+		schema.Of(schema.FamilyDiscounted, user, "", false, 1),
+	}
+	rows, err := s.rows.CountMany(ctx, ranges)
+	var discounts []store.Key
+	if err == nil && rows[2] > 0 {
+		discounts, err = schema.Discounts(ctx, s.rows, user)
+	}
+	if err != nil {
+		return fmt.Errorf("count relations of %s: %w", user, err)
+	}
+	suspended := map[string]bool{}
+	for _, k := range discounts {
+		suspended[schema.Other(k)] = true
+		for i, r := range ranges {
+			if r.Family == k.Family && rows[i] > 0 && rows[i] < MaxCount {
+				rows[i]--
+			}
 		}
 	}
-	c.Friends, err = s.countFriends(ctx, user, c)
-	return c, err
+	c.Following, c.Followers, c.hidden = rows[0], rows[1], len(discounts)
+	c.Friends, err = s.countFriends(ctx, user, c.RelationCounts, suspended)
+	return err
 }
 
 // MaxFriendsScanned bounds the rows that are scanned to count friends.
@@ -82,7 +100,7 @@ const MaxFriendsScanned = 10_000
 
 // countFriends scans the accounts that the user follows or the user's followers,
 // whichever are fewer, and those with which the user agreed to be friends.
-func (s *Service) countFriends(ctx context.Context, user string, c social.RelationCounts) (int, error) {
+func (s *Service) countFriends(ctx context.Context, user string, c social.RelationCounts, suspended map[string]bool) (int, error) {
 	r := friends
 	if c.Followers < c.Following {
 		r.families = []store.Family{schema.FamilyFollower, schema.FamilyAgreed}
@@ -97,7 +115,11 @@ func (s *Service) countFriends(ctx context.Context, user string, c social.Relati
 		if err != nil {
 			return n, err
 		}
-		n += len(among)
+		for _, id := range among {
+			if !suspended[id] {
+				n++
+			}
+		}
 		if len(ids) < friendsPage {
 			break
 		}

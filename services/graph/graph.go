@@ -106,7 +106,7 @@ func (s *Service) Invalidate(keys []store.Key) {
 		switch k.Family {
 		case schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute:
 			s.hiddenCache.Drop(schema.First(k))
-		case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked:
+		case schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked, schema.FamilyDiscounted:
 			s.recount(schema.First(k))
 		}
 		if k.Family == schema.FamilyFollowing {

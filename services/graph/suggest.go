@@ -42,7 +42,7 @@ func (c candidate) before(o candidate) int {
 }
 
 // Suggestions lists accounts that the user of a ref does not follow but that accounts
-// followed by the user do, those with the most such followers first. Accounts that the
+// followed by the user do, those with the most such followers first, and no silenced ones. Accounts that the
 // user blocks, is blocked by or mutes are left out only if the viewer is the user, since
 // others must not learn of them.
 func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.Suggestion], error) {
@@ -129,7 +129,7 @@ func (s *Service) suggestions(ctx context.Context, user string, own bool, chunk 
 	}
 	out := make([]social.Suggestion, len(chunk))
 	for i, c := range chunk {
-		if u, ok := users[c.id]; ok && !hidden[c.id] && !slices.Contains(follows, c.id) {
+		if u, ok := users[c.id]; ok && u.Standing != social.Silenced && !hidden[c.id] && !slices.Contains(follows, c.id) {
 			out[i] = social.Suggestion{User: u, Reason: c.reason(users)}
 		}
 	}
@@ -156,7 +156,16 @@ func (s *Service) rank(ctx context.Context, user string, own bool) ([]candidate,
 	if err != nil {
 		return nil, err
 	}
-	followees = slices.DeleteFunc(followees, func(id string) bool { return unwanted[id] })
+	shown, err := s.users.GetMany(ctx, followees) // without suspended accounts, whose follows count for nothing
+	if err != nil {
+		return nil, err
+	}
+	followees = followees[:0]
+	for _, u := range shown {
+		if !unwanted[u.ID] {
+			followees = append(followees, u.ID)
+		}
+	}
 	theirs := make([][]string, len(followees))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(suggestAtOnce)

@@ -38,6 +38,9 @@ func (s *Service) Invalidate(keys []store.Key) {
 			s.recount(schema.First(k))
 		case schema.FamilyUser:
 			s.known.Drop(k.Sort)
+		case schema.FamilyDiscounted:
+			s.recount(schema.First(k))
+			fallthrough // it may be of a vote
 		case schema.FamilyVote:
 			if r, ok := s.results.Get(schema.First(k)); !ok || r.Voters <= countSmall {
 				s.results.Drop(schema.First(k))

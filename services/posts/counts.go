@@ -3,6 +3,7 @@ package posts
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"grapevine/services/platform/cache"
@@ -22,7 +23,7 @@ const (
 // counted is a cached count.
 type counted struct {
 	social.PostCounts
-	hidden int // replies that are not public
+	hidden int // replies that are not public, and rows of hidden accounts
 	at     time.Time
 	// version is that of the rows, if they are remote. The cache does not compare it, since
 	// counts that have changed are good for countAge.
@@ -45,17 +46,31 @@ const countedBytes = 160
 func weighCount(string, counted) uint32 { return countedBytes }
 
 // countedKinds are the families of rows beside a post that are counted.
-var countedKinds = [...]store.Family{schema.FamilyLike, schema.FamilyRepost, schema.FamilyReply, schema.FamilyUncounted}
+var countedKinds = [...]store.Family{schema.FamilyLike, schema.FamilyRepost, schema.FamilyReply, schema.FamilyUncounted, schema.FamilyDiscounted}
 
 // tally turns the numbers of rows, in the order of countedKinds, into counts. All readers
 // see the same counts, so these exclude replies that are not public. If the number of
 // replies was cut off at MaxCount, it is left as it is.
 func tally(rows []int, at time.Time) counted {
-	c := counted{PostCounts: social.PostCounts{Likes: rows[0], Reposts: rows[1], Replies: rows[2]}, hidden: rows[3], at: at}
+	c := counted{PostCounts: social.PostCounts{Likes: rows[0], Reposts: rows[1], Replies: rows[2]}, hidden: rows[3] + rows[4], at: at}
 	if c.Replies < social.MaxCount {
-		c.Replies = max(0, c.Replies-c.hidden)
+		c.Replies = max(0, c.Replies-rows[3])
 	}
 	return c
+}
+
+// discount subtracts from the numbers of rows, in the order of countedKinds, those of hidden accounts.
+func (s *Service) discount(ctx context.Context, post string, rows []int) error {
+	if rows[len(countedKinds)-1] == 0 {
+		return nil
+	}
+	keys, err := schema.Discounts(ctx, s.rows, post)
+	for _, k := range keys {
+		if i := slices.Index(countedKinds[:], k.Family); i >= 0 && rows[i] > 0 && rows[i] < social.MaxCount {
+			rows[i]--
+		}
+	}
+	return err
 }
 
 // counts returns the counts of posts. Those that are not cached are computed in one read.
@@ -100,7 +115,11 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 		return fmt.Errorf("count what was done with %d posts: %w", len(wanted), err)
 	}
 	for n, i := range wanted {
-		all[i] = tally(counts[len(countedKinds)*n:], now)
+		rows := counts[len(countedKinds)*n:]
+		if err := s.discount(ctx, posts[i].post.ID, rows); err != nil {
+			return err
+		}
+		all[i] = tally(rows, now)
 		all[i].version = versions[n]
 		s.tallies.Put(posts[i].post.ID, all[i], drops[n])
 	}

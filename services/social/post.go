@@ -41,7 +41,7 @@ type Post struct {
 	Poll          *Poll         `json:"poll,omitempty"`
 	Quote         string        `json:"quote,omitempty" doc:"The id of the post that this one quotes. Absent if you may not see that post, or if it was deleted."`
 	Quoted        *Post         `json:"quoted,omitempty" doc:"That post, without counts, its poll, and what it answers or quotes."`
-	Counts        *PostCounts   `json:"counts,omitempty" doc:"Totals over all accounts, the same for every reader, including accounts that you block. They may lag briefly, and by a few seconds above a thousand."`
+	Counts        *PostCounts   `json:"counts,omitempty" doc:"The same for every reader: they include accounts that you block, and leave out suspended accounts and the replies of silenced ones. They may lag briefly, and by a few seconds above a thousand."`
 	Viewer        *PostViewer   `json:"viewer,omitempty" doc:"What you have done with the post."`
 	Reposted      *Post         `json:"reposted,omitempty" doc:"The reposted post."`
 }

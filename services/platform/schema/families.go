@@ -94,6 +94,11 @@ const (
 	FamilyInvite    store.Family = 85
 	FamilyInviteUse store.Family = 86
 
+	// What is kept from counts and from the public change feed.
+	FamilyWithheld    store.Family = 87
+	FamilyDiscounted  store.Family = 88
+	FamilyNeverPublic store.Family = 89
+
 	// Polls, bookmarks, pins and private channels.
 	FamilyVote          store.Family = 90
 	FamilyVoted         store.Family = 91
@@ -210,6 +215,10 @@ var kinds = [256]Kind{
 	FamilyInvite:    {"invitation", "invite", source, never, nobody, stays, indexed, 3},
 	FamilyInviteUse: {"uses of the invitation", "invite/number", source, never, nobody, stays, plain, 3},
 
+	// What suspended and silenced accounts did. The target, and the first part of the reverse row's key, may be a post.
+	FamilyWithheld:   {"withheld acts", "user/family/other/target", from(FamilyReach), withAccount, leader, stays, private, 4},
+	FamilyDiscounted: {"withheld acts of others", "user/actor/family/other", reverseOf(FamilyWithheld), withAccount, leader, stays, private, 4},
+
 	// Webhooks.
 	FamilyWebhook:         {"webhooks", "user/webhook", source, withWebhook, leader, stays, indexed, 2},
 	FamilyWebhookChannel:  {"channels of webhooks", "user/webhook/channel", source, withWebhook, leader, stays, plain, 2},
@@ -223,6 +232,7 @@ var kinds = [256]Kind{
 	// Readers of the change feed.
 	FamilyChangePlace:    {"places of readers of changes", "group/partition", source, never, nobody, stays, plain, 3},
 	FamilyApplicationKey: {"keys of applications", "community/kind/id", source, never, nobody, stays, plain, 4},
+	FamilyNeverPublic:    {"deletion that the public feed omits", "name", from(FamilyPost, FamilyUser), never, nobody, stays, indexed, 4},
 
 	// Files. One ends with what refers to it: whoever removes that removes the file.
 	FamilyFile:      {"file", "file", source, withFile, leader, stays, plain, 3},

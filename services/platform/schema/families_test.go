@@ -79,20 +79,21 @@ func TestAnActAndItsReverseRowAreFoundFromEachOther(t *testing.T) {
 	block := strings.Repeat("abcd", 16)
 	reverses := map[store.Family]bool{}
 	for source, reverse := range map[store.Key]store.Key{
-		schema.Following(user, other):               schema.Follower(other, user),
-		schema.Agreed(user, other):                  schema.Asked(other, user),
-		schema.Block(user, other):                   schema.BlockedBy(other, user),
-		schema.Mute(user, other):                    schema.MutedBy(other, user),
-		schema.Liked(user, other):                   schema.Like(other, user),
-		schema.Reposted(user, other):                schema.Repost(other, user),
-		schema.ListMember(user, "list", other):      schema.InList(other, user, "list"),
-		schema.WebhookChannel(user, "hook", "news"): schema.WebhookListener("news", user, "hook"),
-		schema.Applied(user, other):                 schema.Applicant(other, user),
-		schema.Vote(user, other):                    {Slot: 9, Family: schema.FamilyVoted, Sort: other + "/" + user},
-		schema.Bookmarked(user, other):              {Slot: 9, Family: schema.FamilyBookmark, Sort: other + "/" + user},
-		schema.ChannelMember(user, "id", other):     {Slot: 9, Family: schema.FamilyJoined, Sort: other + "/" + user + "/id"},
-		schema.Address(user, "A@b"):                 {Slot: store.Slot(social.NameSlot("a@b")), Family: schema.FamilyAddressee, Sort: schema.AddressID("a@b") + "/" + user},
-		schema.Piece(user, 1<<20, block):            {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
+		schema.Following(user, other):                   schema.Follower(other, user),
+		schema.Agreed(user, other):                      schema.Asked(other, user),
+		schema.Block(user, other):                       schema.BlockedBy(other, user),
+		schema.Mute(user, other):                        schema.MutedBy(other, user),
+		schema.Liked(user, other):                       schema.Like(other, user),
+		schema.Reposted(user, other):                    schema.Repost(other, user),
+		schema.ListMember(user, "list", other):          schema.InList(other, user, "list"),
+		schema.WebhookChannel(user, "hook", "news"):     schema.WebhookListener("news", user, "hook"),
+		schema.Withheld(user, schema.Like(other, user)): {Slot: 9, Family: schema.FamilyDiscounted, Sort: other + "/" + user + "/21/" + user},
+		schema.Applied(user, other):                     schema.Applicant(other, user),
+		schema.Vote(user, other):                        {Slot: 9, Family: schema.FamilyVoted, Sort: other + "/" + user},
+		schema.Bookmarked(user, other):                  {Slot: 9, Family: schema.FamilyBookmark, Sort: other + "/" + user},
+		schema.ChannelMember(user, "id", other):         {Slot: 9, Family: schema.FamilyJoined, Sort: other + "/" + user + "/id"},
+		schema.Address(user, "A@b"):                     {Slot: store.Slot(social.NameSlot("a@b")), Family: schema.FamilyAddressee, Sort: schema.AddressID("a@b") + "/" + user},
+		schema.Piece(user, 1<<20, block):                {Slot: 0xabcd, Family: schema.FamilyBlockUse, Sort: block + "/" + user + "/0000000000100000"},
 	} {
 		reverses[reverse.Family] = true
 		for _, k := range []store.Key{source, reverse} {

@@ -30,18 +30,26 @@ type Tally struct {
 // votesAtOnce bounds the rows of one scan.
 const votesAtOnce = 1000
 
-// CountVotes counts the votes of up to social.MaxCount voters in the poll of a post.
+// CountVotes counts the votes of up to social.MaxCount voters in the poll of a post, without those of
+// suspended accounts.
 func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t Tally, _ error) {
+	marked, err := Marked(post, scan)
+	if err != nil {
+		return t, err
+	}
 	for after, more := "", true; more && t.Voters < social.MaxCount; {
 		entries, err := scan(Of(FamilyVote, post, after, false, votesAtOnce))
 		if err != nil {
 			return t, fmt.Errorf("count the votes of post %s: %w", post, err)
 		}
 		for _, e := range entries {
+			if after = Other(e.Key); marked[e.Key] {
+				continue
+			}
 			for _, c := range Choices(e.Row) {
 				t.Votes[c]++
 			}
-			t.Voters, after = t.Voters+1, Other(e.Key)
+			t.Voters++
 		}
 		more = len(entries) == votesAtOnce
 	}

@@ -136,9 +136,9 @@ export function suggestions(most = 8) {
     const base = `/v1/users/${part(viewer().id)}`;
     const { items } = await get(`${base}/suggestions?limit=${most}`);
     if (items.length) return show(items.map((s) => s.user), 'Whom you might follow');
-    const [all, mine] = await Promise.all([get('/v1/users?limit=12'), get(`${base}/following?limit=100`)]);
+    const [all, mine] = await Promise.all([get('/v1/users?limit=40'), get(`${base}/following?limit=100`)]);
     const known = new Set([viewer().id, ...mine.items.map((u) => u.id)]);
-    return show(all.items.filter((u) => !known.has(u.id)).slice(0, most), 'People here');
+    return show(all.items.filter((u) => !known.has(u.id) && !u.standing).slice(0, most), 'People here');
   }
   if (viewer()) load().catch(() => box.remove());
   return box;

@@ -1,0 +1,109 @@
+package fanout
+
+import (
+	"context"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// What a hidden account did is not counted. Its standing, its acts and the rows of schema.Withheld
+// lie in its slot, so whichever of them changes last finds the others.
+
+// countedActs are the families in an account's slot that have a counted row beside another account
+// or a post.
+var countedActs = []store.Family{
+	schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed,
+	schema.FamilyLiked, schema.FamilyReposted, schema.FamilyVoted, schema.FamilyAuthorPost,
+}
+
+// otherSide returns the other row of a pair.
+func otherSide(k store.Key) store.Key {
+	source, reverse, _ := schema.Pair(k)
+	if k == source {
+		return reverse
+	}
+	return source
+}
+
+// countedRow returns the row that is counted for an act, and false if there is none.
+func countedRow(act store.Key, row crdt.Row) (store.Key, bool) {
+	if act.Family != schema.FamilyAuthorPost {
+		return otherSide(act), slices.Contains(countedActs, act.Family)
+	}
+	parent := schema.TextOf(row, schema.FieldReplyTo)
+	if parent == "" {
+		return store.Key{}, false
+	}
+	audience, err := schema.DecodeAudience(row)
+	return schema.Reply(parent, schema.Other(act)), err == nil && audience.Visibility == social.Public
+}
+
+// withholds reports whether an act is left out of counts. Lists show the likes and follows of a silenced
+// account, but not its replies.
+func withholds(standing social.Standing, act store.Entry) bool {
+	hidden := standing.Hidden() || standing == social.Silenced && act.Key.Family == schema.FamilyAuthorPost
+	return hidden && act.Row.Exists() && (act.Key.Family != schema.FamilyAuthorPost || !schema.IsGone(act.Row))
+}
+
+// withhold makes the row of schema.Withheld match an act that has changed.
+func (d *derivation) withhold(ctx context.Context, act store.Entry) error {
+	if !slices.Contains(countedActs, act.Key.Family) {
+		return nil
+	}
+	counted, ok := countedRow(act.Key, act.Row)
+	if !ok {
+		return nil
+	}
+	actor := schema.First(act.Key)
+	account, err := d.get(schema.User(actor))
+	if standing := schema.StandingOf(account); err == nil && standing != "" {
+		err = d.add(ctx, present(schema.Withheld(actor, counted), withholds(standing, act)))
+	}
+	return err
+}
+
+// withholdAll makes the rows of schema.Withheld match an account's new standing.
+func (d *derivation) withholdAll(ctx context.Context, user string) error {
+	account, err := d.get(schema.User(user))
+	if err != nil {
+		return err
+	}
+	standing := schema.StandingOf(account)
+	if standing == "" {
+		return d.each(schema.FamilyWithheld, schema.User(user), func(e store.Entry) error { return d.add(ctx, present(e.Key, false)) })
+	}
+	for _, family := range countedActs {
+		err := d.each(family, schema.User(user), func(act store.Entry) error {
+			if counted, ok := countedRow(act.Key, act.Row); ok {
+				return d.add(ctx, present(schema.Withheld(user, counted), withholds(standing, act)))
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withheld checks a row of schema.Withheld that has changed, since a node with an older view of the
+// account may have written it, and makes its reverse row match.
+func (d *derivation) withheld(ctx context.Context, k store.Key, row crdt.Row) error {
+	actor, counted := schema.SplitWithheld(k)
+	act := otherSide(counted)
+	if counted.Family == schema.FamilyReply {
+		act = schema.AuthorPost(actor, schema.Other(counted))
+	}
+	rows, err := d.rows.GetMany(d.reads, []store.Key{schema.User(actor), act})
+	if err != nil {
+		return err
+	}
+	if wanted := withholds(schema.StandingOf(rows[0]), store.Entry{Key: act, Row: rows[1]}); wanted != row.Exists() {
+		return d.add(ctx, present(k, wanted))
+	}
+	return d.add(ctx, present(otherSide(k), row.Exists()))
+}

@@ -1,0 +1,82 @@
+package schema
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A follow, like, repost, vote or reply has a row beside its target, and counts are numbers of
+// these rows. While moderators hide the account that acted, the row stays and gets a marker in the
+// same slot. So a count subtracts the markers and looks up no account.
+
+// Withheld is the key of the fact that a row beside another account or a post is not counted, since
+// its actor is hidden. It lies in the actor's slot; its reverse index row is Discounted.
+func Withheld(actor string, counted store.Key) store.Key {
+	target, other, _ := Split(counted)
+	return pair(FamilyWithheld, actor, strconv.Itoa(int(counted.Family))+separator+other+separator+target)
+}
+
+// Discounted is the key of the marker of a counted row, in the slot of that row.
+func Discounted(actor string, counted store.Key) store.Key {
+	_, reverse, _ := Pair(Withheld(actor, counted))
+	return reverse
+}
+
+// SplitWithheld returns the arguments of Withheld or Discounted.
+func SplitWithheld(k store.Key) (actor string, counted store.Key) {
+	source, _, _ := Pair(k)
+	parts := strings.Split(source.Sort, separator)
+	if len(parts) != 4 {
+		return "", counted
+	}
+	family, _ := strconv.ParseUint(parts[1], 10, 8)
+	return parts[0], pair(store.Family(family), parts[3], parts[2])
+}
+
+// markersAtOnce bounds a scan of markers.
+const markersAtOnce = 1000
+
+// Marked returns the keys of the rows beside an account or a post that have a marker, up to
+// social.MaxCount. A marker may briefly outlive its row.
+func Marked(target string, scan func(store.Range) ([]store.Entry, error)) (map[store.Key]bool, error) {
+	keys := map[store.Key]bool{}
+	for after := ""; ; {
+		markers, err := scan(Of(FamilyDiscounted, target, after, false, markersAtOnce))
+		if err != nil {
+			return nil, fmt.Errorf("read what is not counted beside %s: %w", target, err)
+		}
+		for _, e := range markers {
+			_, counted := SplitWithheld(e.Key)
+			keys[counted], after = true, Other(e.Key)
+		}
+		if len(markers) < markersAtOnce || len(keys) >= social.MaxCount {
+			return keys, nil
+		}
+	}
+}
+
+// Discounts returns the existing rows beside an account or a post that have a marker.
+func Discounts(ctx context.Context, rows store.Rows, target string) (existing []store.Key, _ error) {
+	marked, err := Marked(target, func(r store.Range) ([]store.Entry, error) { return rows.Scan(ctx, r) })
+	if err != nil || len(marked) == 0 {
+		return nil, err
+	}
+	keys := slices.Collect(maps.Keys(marked))
+	found, err := rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read what is not counted beside %s: %w", target, err)
+	}
+	for i, row := range found {
+		if row.Exists() {
+			existing = append(existing, keys[i])
+		}
+	}
+	return existing, nil
+}
