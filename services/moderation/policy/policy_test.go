@@ -1,0 +1,247 @@
+package policy_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const day = 24 * time.Hour
+
+// community is the policy on a node that owns the rules.
+type community struct {
+	*policy.Service
+	t      *testing.T
+	rows   *servicetest.Store
+	author string
+}
+
+func inCommunity(t *testing.T, test func(*community)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		rows := servicetest.New(nil)
+		c := &community{&policy.Service{Rows: rows, Current: rows.Current, Now: time.Now}, t, rows, social.NewID(7, time.Now())}
+		rows.OnChange(c.Invalidate)
+		test(c)
+	})
+}
+
+// elsewhere returns the policy on a node that does not own the rules.
+func (c *community) elsewhere() *community {
+	other := *c
+	other.Service = &policy.Service{Rows: c.rows, Current: func(context.Context, store.Slot) bool { return false }, Now: time.Now}
+	return &other
+}
+
+func (c *community) write(ms ...store.Mutation) {
+	c.t.Helper()
+	if _, err := c.rows.Write(c.t.Context(), store.Write{Mutations: ms}); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *community) set(patch social.SettingsPatch) { c.write(policy.Changing(patch)...) }
+
+func (c *community) filter(action, phrase string) {
+	f := social.Filter{ID: social.NewID(0, time.Now()), NewFilter: social.NewFilter{Phrase: phrase, Action: action}}
+	c.write(store.Mutation{Key: schema.Filter(f.ID), Op: store.Put, Value: schema.Document(f)})
+}
+
+func (c *community) invite(uses int) string {
+	i := social.Invite{Code: social.NewID(3, time.Now()), MaxUses: uses, ExpiresAt: time.Now().Add(day)}
+	c.write(store.Mutation{Key: schema.Invite(i.Code), Op: store.Put, Value: schema.Document(i)})
+	return i.Code
+}
+
+// publish records a post of the author.
+func (c *community) publish() {
+	time.Sleep(time.Second)
+	c.write(store.Mutation{Key: schema.AuthorPost(c.author, social.NewID(7, time.Now())), Op: store.Put})
+	time.Sleep(time.Second)
+}
+
+// outcome names what an error means to who asked.
+func outcome(err error) string {
+	switch {
+	case err == nil:
+		return "allowed"
+	case errors.Is(err, social.ErrReview):
+		return "held"
+	case social.KindOf(err) == social.Invalid:
+		return "refused"
+	case social.KindOf(err) == social.Forbidden:
+		return "forbidden"
+	}
+	return err.Error()
+}
+
+// vets checks what becomes of a new post.
+func (c *community) vets(want string, p social.Post) {
+	c.t.Helper()
+	p.Author, p.Entities = c.author, text.Entities(p.Text)
+	if got := outcome(c.Vet(c.t.Context(), p, true)); got != want {
+		c.t.Errorf("%q is %s, want %s", p.Texts(), got, want)
+	}
+}
+
+// admits checks what becomes of a sign-up, and that Expect has foreseen it.
+func (c *community) admits(want, invite string) {
+	c.t.Helper()
+	n := social.NewUser{Invite: invite}
+	expected := c.Expect(c.t.Context(), n)
+	pending, err := c.Admit(c.t.Context(), n)
+	got := outcome(err)
+	if err == nil && pending {
+		got = "pending"
+	}
+	if got != want || outcome(expected) != outcome(err) {
+		c.t.Errorf("a sign-up with the invitation %q is %s, want %s; expected was %v", invite, got, want, expected)
+	}
+}
+
+func TestANewCommunityLimitsNobody(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.admits("allowed", "")
+		c.vets("allowed", social.Post{Text: "https://example.org"})
+	})
+}
+
+func TestFiltersFindWholeWordsInAllThatAPostSays(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.filter("block", "spam.example")
+		c.filter(social.FilterHold, "free money")
+		c.vets("allowed", social.Post{Text: "carefree moneylenders"})
+		c.vets("held", social.Post{Text: "FRÉE Money!"})
+		c.vets("held", social.Post{ContentWarning: "free money"})
+		c.vets("held", social.Post{Media: []social.Media{{Description: "free money"}}})
+		c.vets("held", social.Post{Poll: &social.Poll{Options: []social.PollOption{{Text: "free money"}}}})
+		c.vets("refused", social.Post{Text: "free money at https://www.spam.example/x"})
+	})
+}
+
+func TestWhatCannotBeHeldIsRefusedByEveryFilter(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.filter("block", "spam")
+		c.filter(social.FilterHold, "lottery")
+		for bio, want := range map[string]string{"spam": "refused", "a lottery": "refused", "hello": "allowed"} {
+			if got := outcome(c.Screen(c.t.Context(), "bio", "Bob", bio)); got != want {
+				c.t.Errorf("%q is %s, want %s", bio, got, want)
+			}
+		}
+	})
+}
+
+func TestAnAccountIsNewUntilItsFirstPostIsOldEnough(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.set(social.SettingsPatch{NewcomerDays: new(3), NewcomerPosts: new(2)})
+		link, plain := social.Post{Text: "https://example.org"}, social.Post{Text: "hello"}
+		time.Sleep(10 * day) // waiting without posting does not help
+		c.vets("held", link)
+		c.vets("held", social.Post{Mentions: make([]string, 6)})
+		c.vets("allowed", social.Post{Mentions: make([]string, 5)})
+		c.vets("forbidden", social.Post{ImportedAt: new(time.Now())})
+
+		c.publish()
+		c.publish()
+		c.vets("forbidden", plain)
+		if err := c.Vet(c.t.Context(), social.Post{Author: c.author}, false); err != nil {
+			c.t.Errorf("an edit counts as a post: %v", err)
+		}
+		time.Sleep(day)
+		c.vets("allowed", plain)
+		c.vets("held", link)
+		time.Sleep(2 * day)
+		c.vets("allowed", link)
+	})
+}
+
+func TestTheModeAndAnInvitationDecideWhoSignsUp(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		for mode, want := range map[social.SignUpMode][3]string{ // without an invitation, with one, and with a wrong one
+			social.SignUpOpen:     {"allowed", "allowed", "allowed"},
+			social.SignUpApproval: {"pending", "allowed", "forbidden"},
+			social.SignUpInvite:   {"forbidden", "allowed", "forbidden"},
+			social.SignUpClosed:   {"forbidden", "forbidden", "forbidden"},
+		} {
+			c.set(social.SettingsPatch{SignUp: &mode})
+			for i, invite := range []string{"", c.invite(1), "a guess"} {
+				c.admits(want[i], invite)
+			}
+		}
+	})
+}
+
+func TestAnInvitationEndsWithItsLastUseOrItsTime(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.set(social.SettingsPatch{SignUp: new(social.SignUpInvite)})
+		unused := c.invite(1)
+		time.Sleep(time.Second)
+		twice := c.invite(2)
+		for _, want := range []string{"allowed", "allowed", "forbidden"} {
+			c.admits(want, " "+twice+"\n")
+		}
+		page, _, err := c.Invites(c.t.Context(), social.Cut{})
+		if err != nil || len(page.Items) != 2 || page.Items[0].Uses != 2 || page.Items[1].Uses != 0 {
+			c.t.Errorf("the invitations are %+v, %v", page.Items, err)
+		}
+		time.Sleep(day)
+		c.admits("forbidden", unused)
+	})
+}
+
+func TestAChangeOfOneSettingLeavesTheOthers(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.set(social.SettingsPatch{SignUp: new(social.SignUpClosed), NewcomerDays: new(3)})
+		c.set(social.SettingsPatch{NewcomerDays: new(0)})
+		if got, err := c.Settings(c.t.Context()); fmt.Sprint(got, err) != "{closed 0 20} <nil>" {
+			c.t.Errorf("the settings are %v, %v", got, err)
+		}
+	})
+}
+
+func TestAnOwnerAppliesAChangeAtOnceAndOtherNodesWithinASecond(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		other, spam := c.elsewhere(), social.Post{Text: "spam"}
+		c.vets("allowed", spam)
+		other.vets("allowed", spam)
+		before, _ := c.rows.Counts()
+		c.vets("allowed", spam)
+		other.vets("allowed", spam)
+		if after, _ := c.rows.Counts(); after != before {
+			c.t.Errorf("known rules cost %d reads", after-before)
+		}
+		c.filter("block", "spam")
+		c.vets("refused", spam)
+		time.Sleep(time.Second + time.Millisecond)
+		other.vets("refused", spam)
+	})
+}
+
+func TestANodeThatIsCutOffAppliesTheRulesThatItKnew(t *testing.T) {
+	inCommunity(t, func(c *community) {
+		c.filter("block", "spam")
+		c.set(social.SettingsPatch{SignUp: new(social.SignUpClosed)})
+		knew, never, spam := c.elsewhere(), c.elsewhere(), social.Post{Text: "spam"}
+		go knew.Run(c.t.Context())
+		synctest.Wait()
+		c.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
+		time.Sleep(time.Hour)
+
+		knew.vets("refused", spam)
+		knew.admits("forbidden", "")
+		never.vets("allowed", spam)
+		if _, err := never.Admit(c.t.Context(), social.NewUser{}); !errors.Is(err, store.ErrUnavailable) {
+			c.t.Errorf("a node without rules answers a sign-up with %v", err)
+		}
+	})
+}
