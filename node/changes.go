@@ -61,6 +61,7 @@ func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 			}
 		}
 	}))
+	n.parts.add("the end of old marks of deletions", n.onceServing(func(ctx context.Context) { n.changes.Sweep(ctx, n.store.ScanIndexHeld, n.leadsSlot) }))
 	n.deps.Transport.Handle(protoChanges, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return n.changes.Answer(ctx, request)
 	})

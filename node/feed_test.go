@@ -17,6 +17,7 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/changes"
 	"grapevine/services/social"
 )
 
@@ -27,10 +28,18 @@ type follower struct {
 	cursor  string
 	objects map[string]string // by type and id
 	begun   []string          // the posts, in the order in which they came first
+	lines   string            // all that came
 }
 
 func (s *simulation) follower() *follower {
 	return &follower{s: s, token: config.Secret{1}.OperatorToken(), cursor: client.Beginning, objects: map[string]string{}}
+}
+
+// publicFollower returns a follower with a key for what is public.
+func (s *simulation) publicFollower() *follower {
+	f := s.follower()
+	f.token = sure(changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose)).Encode(changes.Key{Application: "website", Public: true, Until: time.Now().AddDate(0, 1, 0)}))
+	return f
 }
 
 // read takes changes from a node for some time or, if that is 0, until it has everything.
@@ -55,6 +64,7 @@ func (f *follower) read(node int, d time.Duration) {
 	if d == 0 && ctx.Err() != nil {
 		f.s.t.Fatalf("node %d never had everything to tell", node)
 	}
+	f.lines += w.Body.String()
 	for line := range bytes.Lines(w.Body.Bytes()) {
 		var c social.Change
 		if err := json.Unmarshal(line, &c); err != nil {

@@ -36,19 +36,21 @@ func (n *Node) makeBlocks(metrics prometheus.Registerer) {
 	})
 }
 
+// leadsSlot reports whether this node leads the partition of a slot, and has caught up with it.
+func (n *Node) leadsSlot(slot store.Slot) bool {
+	p := n.store.Ring().PartitionOf(slot)
+	return n.store.Leads(p) && !n.store.Lags(p)
+}
+
 // startFiles starts to look after the files whose blocks this node keeps, and returns the service
 // that reads and writes files.
 func (n *Node) startFiles() *files.Service {
-	leads := func(slot store.Slot) bool {
-		p := n.store.Ring().PartitionOf(slot)
-		return n.store.Leads(p) && !n.store.Lags(p)
-	}
 	keeper := files.NewKeeper(files.KeeperConfig{
-		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: leads,
+		Log: n.store, Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot,
 		Owners:  func(slot store.Slot) int { r := n.store.Ring(); return len(r.Owners(r.PartitionOf(slot))) },
 		Changed: n.blocks.Changed, Now: n.deps.Now, Logger: n.log,
 	})
-	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: leads, Log: n.log, Now: n.deps.Now}
+	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.deps.Now}
 	for name, run := range map[string]func(context.Context){
 		"the blocks of files": n.blocks.Run, "the scrub of blocks": n.blocks.Scrub, "the care for files": keeper.Run, "the end of old uploads": uploads.Run,
 	} {

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/node/config"
-	"grapevine/services/changes"
 	"grapevine/services/social"
 )
 
@@ -131,8 +129,7 @@ func TestASuspensionClosesTheSideDoorsToo(t *testing.T) {
 		key := sure(ada.CreateAccessKey(ctx, client.NewAccessKey{}))
 		w.done(objects.CreateBucket(ctx, post.Author, "wares", nil))
 		hook := sure(ada.CreateWebhook(ctx, client.NewWebhook{URL: "https://example.com/ada", Events: []string{"message:news"}}))
-		public, all := w.follower(), w.follower()
-		public.token = sure(changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose)).Encode(changes.Key{Application: "website", Public: true, Until: time.Now().Add(time.Hour)}))
+		public, all := w.publicFollower(), w.follower()
 		for _, step := range []struct {
 			act  social.Act
 			want string
@@ -171,7 +168,7 @@ func TestNobodyModeratesThoseWhoAreNotBelowThem(t *testing.T) {
 		forbidden(bob.Invites(ctx, firstPage))
 		forbidden(bob.Invite(ctx, social.NewInvite{}))
 		w.done(bob.Report(ctx, social.NewReport{User: "@mia", Reason: "unfair"}))
-		w.same("unfair", w.waiting(0)[0].Reason, w.waiting(0)[0].Reporter)
+		w.same("[] unfair", w.waiting(0), sure(admin.Reports(ctx, social.ReportOpen, firstPage)).Items[0].Reason)
 
 		code := sure(mia.GiveResetCode(ctx, "@bob", false))
 		w.done(admin.SetRole(ctx, "@bob", social.RoleAdmin))

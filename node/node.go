@@ -178,8 +178,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	uploads := n.makeMedia(rules)
 	archives := takeout.New(accounts, texts, relations, kept, uploads, n.deps.Now)
 	moderators := &moderation.Service{
-		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Mail: n.mail, Ended: n.logInEnded, Mixed: mixed, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Mixed: mixed, Now: n.deps.Now,
 	}
+	n.parts.add("the recount after an upgrade", n.onceServing(func(ctx context.Context) { moderators.Recount(ctx, n.upgrading) }))
 	later := n.startOwnJobs(broker, texts, archives, moderators)
 	feed, err := n.startChanges(metrics)
 	if err != nil {

@@ -63,6 +63,11 @@ func (c *Client) InspectUser(ctx context.Context, ref string) (out social.User, 
 	return out, c.call(ctx, "GET", moderationPath+"users/"+url.PathEscape(ref), nil, &out)
 }
 
+// InspectPosts lists the posts of an account, also one that is silenced or suspended.
+func (c *Client) InspectPosts(ctx context.Context, ref string, cut social.Cut) (social.Page[social.Post], error) {
+	return list[social.Post](ctx, c, moderationPath+"users/"+url.PathEscape(ref)+"/posts", cut)
+}
+
 // SetRole gives an account a role.
 func (c *Client) SetRole(ctx context.Context, ref string, role social.Role) (out social.User, err error) {
 	return out, c.call(ctx, "PUT", userPath(ref)+"/role", NewRole{role}, &out)

@@ -80,6 +80,9 @@ func (f fakeModeration) Act(ctx context.Context, who social.Identity, in social.
 func (f fakeModeration) Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error) {
 	return social.Page[social.Action]{Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
 }
+func (f fakeModeration) File(ctx context.Context, who social.Identity, media string) (string, error) {
+	return media, f.do(ctx, who, social.Cut{})
+}
 func (f fakeModeration) User(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	return alice, f.named(ref).do(ctx, who, social.Cut{})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"grapevine/services/media"
+	"grapevine/services/social"
 )
 
 func (a *api) contentRoutes() {
@@ -20,23 +21,58 @@ func (a *api) contentRoutes() {
 		types[t] = &huma.MediaType{}
 	}
 	file := func(id, name, summary string) {
-		a.stream(visitor, func(x *exchange) error {
-			c, err := a.Media.Open(context.WithoutCancel(x.r.Context()), x.r.PathValue("id"), name == "preview")
-			if err != nil {
-				return err
-			}
-			defer c.Close()
-			return x.serveContent(c)
-		}, huma.Operation{
+		a.stream(audience, func(x *exchange) error { return a.loadFile(x, name == "preview") }, huma.Operation{
 			OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
-			Summary:     summary,
-			Description: "Needs no token, so that pages can show it: whoever has the URL can load the file, until it is deleted.",
-			Parameters:  []*huma.Param{mediaID()},
-			Responses:   map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
+			Summary: summary,
+			Description: "Needs no token, so that pages can show it: whoever has the URL can load the file, until it is deleted. Caches may keep it for an hour, shared ones only if it is in a public post or a profile. " +
+				"With a moderator's token, the files of a suspended account load too, and deleted ones while a report on their post is open.",
+			Parameters: []*huma.Param{mediaID()},
+			Responses:  map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
 		})
 	}
 	file("get-media-original", "original", "Load a picture, video or sound")
 	file("get-media-preview", "preview", "Load the preview of a picture or video")
+}
+
+// Cache-Control of files. The lifetime bounds how long caches serve one that was deleted or hidden;
+// after it, the ETag spares sending the file again.
+const (
+	publicFile  = "public, max-age=3600"
+	privateFile = "private, max-age=3600"
+)
+
+func (a *api) loadFile(x *exchange, preview bool) error {
+	ctx, id, caching := context.WithoutCancel(x.r.Context()), x.r.PathValue("id"), privateFile
+	c, err := a.Media.Open(ctx, id, preview)
+	if social.KindOf(err) == social.NotFound && x.HasCredentials() {
+		c, err = a.inspectFile(ctx, x, preview, err)
+		caching = "no-store"
+	}
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if c.Public {
+		caching = publicFile
+	}
+	c.ID = id // a moderator does not learn the id of a copy
+	return x.serveContent(c, caching)
+}
+
+// inspectFile opens a file that only moderators can load. Others get absent, the error that they had.
+func (a *api) inspectFile(ctx context.Context, x *exchange, preview bool, absent error) (c media.Content, err error) {
+	who := x.who
+	if x.IsOperator() {
+		who.User = social.Operators
+	}
+	file, err := a.Moderation.File(ctx, who, x.r.PathValue("id"))
+	if err == nil {
+		c, err = a.Media.Inspect(ctx, file, preview)
+	}
+	if kind := social.KindOf(err); kind == social.Forbidden || kind == social.NotFound {
+		err = absent
+	}
+	return c, err
 }
 
 // isContent reports whether a request is for a file.
@@ -45,17 +81,16 @@ func isContent(path string) bool {
 		strings.HasPrefix(path, "/v1/users/") && strings.Contains(path, "/exports/")
 }
 
-// serveContent sends a picture, video or sound. An id never gets other
-// content, so browsers and proxies may keep it for good. Nothing in it runs in the origin of the
+// serveContent sends a picture, video or sound. Nothing in it runs in the origin of the
 // API, and what is no picture, video or sound can only be saved.
-func (x *exchange) serveContent(c media.Content) error {
+func (x *exchange) serveContent(c media.Content, caching string) error {
 	h := x.Header()
 	h.Set("Content-Type", c.Type)
 	if !isShown(c.Type) {
 		h.Set("Content-Type", "application/octet-stream")
 		h.Set("Content-Disposition", "attachment")
 	}
-	h.Set("Cache-Control", "public, max-age=31536000, immutable")
+	h.Set("Cache-Control", caching)
 	h.Set("Content-Security-Policy", "default-src 'none'; sandbox")
 	return x.serveFile(c.ID, c.ReadSeekCloser)
 }

@@ -39,6 +39,9 @@ func (f fakeMedia) Open(ctx context.Context, id string, preview bool) (media.Con
 	}
 	return media.Content{ReadSeekCloser: opened{strings.NewReader(content)}, ID: id, Type: "image/png"}, f.named(id).do(ctx, social.Identity{}, social.Cut{})
 }
+func (f fakeMedia) Inspect(ctx context.Context, id string, preview bool) (media.Content, error) {
+	return f.Open(ctx, id, preview)
+}
 func (f fakeMedia) SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error) {
 	b, err := io.ReadAll(file)
 	if err != nil {

@@ -17,6 +17,8 @@ type Moderation interface {
 	Reports(ctx context.Context, who social.Identity, state string, cut social.Cut) (social.Page[social.Report], store.Coverage, error)
 	Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error)
 	Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error)
+	// File returns the id under which Media.Inspect opens media for a moderator.
+	File(ctx context.Context, who social.Identity, media string) (string, error)
 
 	User(ctx context.Context, who social.Identity, ref string) (social.User, error)
 	SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error)
@@ -60,7 +62,7 @@ func (a *api) reportRoutes() {
 		Summary:     "Answer what a moderator did to you, once",
 		Description: "Send your token and `action`. A suspended account has no token: send `username` and `password` instead.",
 	}, a.appeal)
-	register(a, keeper, moderating("list-reports", http.MethodGet, "reports", "List reports, appeals, and the posts and sign-ups that wait for approval, newest first"),
+	register(a, keeper, moderating("list-reports", http.MethodGet, "reports", "List reports, appeals, and the posts and sign-ups that wait for approval, newest first; never reports about you"),
 		func(ctx context.Context, in *struct {
 			Paging
 			State string `query:"state" enum:"open,resolved" default:"open"`
@@ -82,6 +84,14 @@ func (a *api) reportRoutes() {
 	register(a, keeper, moderating("inspect-user", http.MethodGet, "users/{user}", "Get an account, also one that is suspended or waits for approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
 			return with(a.Moderation.User(ctx, viewer(ctx), in.User))
+		})
+	register(a, keeper, replies[social.Page[social.Post]](a, moderating("inspect-posts", http.MethodGet, "users/{user}/posts", "List the posts of an account, also one that is silenced or suspended, newest first")),
+		func(ctx context.Context, in *RelationInput) (*rawReply, error) {
+			u, err := a.Moderation.User(ctx, viewer(ctx), in.User)
+			if err != nil {
+				return nil, err
+			}
+			return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), u.ID, social.PostFilter{}, in.cut()))
 		})
 	register(a, keeper, moderating("give-reset-code", http.MethodPost, "users/{user}/reset", "Get a code with which the owner of an account sets a new password, within a day"),
 		func(ctx context.Context, in *struct {

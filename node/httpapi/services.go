@@ -115,6 +115,7 @@ type Media interface {
 	Delete(ctx context.Context, who social.Identity, id string) error
 	// Open opens an original or a preview for anybody.
 	Open(ctx context.Context, id string, preview bool) (media.Content, error)
+	Inspect(ctx context.Context, id string, preview bool) (media.Content, error)
 	// RemovePicture changes the profile of who, given the account as it is now.
 	RemovePicture(ctx context.Context, who social.Identity, user social.User, place media.Place) error
 	// MaxBytes is the greatest size of an upload.

@@ -144,6 +144,9 @@ type view struct {
 	families [256]bool
 	// parents are the accounts and lists that were looked for, with whether they exist.
 	parents map[store.Key]crdt.Row
+	// retracting is set while the reader is told what moderators have hidden. At other times it has
+	// been told already, or never had the object, so withheld objects are not named.
+	retracting bool
 }
 
 func newView(f Filter, now func() time.Time) *view {
@@ -157,6 +160,7 @@ func newView(f Filter, now func() time.Time) *view {
 	}
 	v.families[schema.FamilyVote] = v.families[schema.FamilyPost] // a vote changes its post
 	v.families[schema.FamilyReach] = f.Public                     // what a visitor sees changes with it
+	v.families[schema.FamilyDiscounted] = f.Public || v.families[schema.FamilyVote]
 	return v
 }
 
@@ -167,7 +171,7 @@ func (v *view) wants(f store.Family) bool { return v.families[f] }
 
 // copies reports whether rows of a family are in snapshots. Each friendship is there once.
 func (v *view) copies(f store.Family) bool {
-	return v.families[f] && f != schema.FamilyAsked && f != schema.FamilyReach && f != schema.FamilyVote
+	return v.families[f] && f != schema.FamilyAsked && f != schema.FamilyReach && f != schema.FamilyVote && f != schema.FamilyDiscounted
 }
 
 // withholds reports whether moderators keep the objects of a type that an account has from the reader.
@@ -230,8 +234,12 @@ func (v *view) parentRow(k store.Key) (crdt.Row, error) {
 func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.Entry, ok bool, err error) {
 	of := kinds[k.Family]
 	c = social.Change{Op: social.OpDelete, Type: of.of, ID: idOf(k)}
-	if !row.Exists() || k.Family == schema.FamilyUser && v.withholds(row, c.Type) {
-		return c, above, true, nil
+	if !row.Exists() {
+		never, err := v.neverPublic(k)
+		return c, above, err == nil && !never, err
+	}
+	if hidden, err := v.hides(k, row); hidden || err != nil {
+		return c, above, err == nil && v.retracting, err
 	}
 	object, err := of.object(v, k, row)
 	switch {
@@ -245,8 +253,11 @@ func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.E
 	}
 	if key, has := parent(k, object); has {
 		above.Key = key
-		if above.Row, err = v.parentRow(key); err != nil || !above.Row.Exists() || v.withholds(above.Row, c.Type) {
+		if above.Row, err = v.parentRow(key); err != nil || !above.Row.Exists() {
 			return c, above, err == nil, err
+		}
+		if v.withholds(above.Row, c.Type) {
+			return c, above, v.retracting, nil
 		}
 	}
 	c.Op = social.OpPut

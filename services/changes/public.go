@@ -7,10 +7,31 @@ import (
 	"fmt"
 	"slices"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
+
+// neverPublic reports whether a reader of what is public cannot have had a post or an account that
+// is deleted.
+func (v *view) neverPublic(k store.Key) (bool, error) {
+	if !v.filter.Public || k.Family != schema.FamilyPost && k.Family != schema.FamilyUser {
+		return false, nil
+	}
+	mark, err := v.look.Get(schema.NeverPublic(k.Sort))
+	return mark.Exists(), err
+}
+
+// hides reports whether a row is that of a hidden account, or of a follow to one, and the reader may
+// know only what is public.
+func (v *view) hides(k store.Key, row crdt.Row) (bool, error) {
+	if !v.filter.Public || k.Family != schema.FamilyFollowing {
+		return k.Family == schema.FamilyUser && v.withholds(row, social.TypeUser), nil
+	}
+	marker, err := v.look.Get(schema.Discounted(schema.Other(k), k))
+	return marker.Exists(), err
+}
 
 // conceal takes out of replies which post they answer, unless that is known to be public. It lies in
 // another partition, so the owner that told of the reply could not know.
@@ -63,5 +84,9 @@ func (s *Service) isPublic(ctx context.Context, post store.Entry) bool {
 		}
 	}
 	p, err := schema.DecodePost(post.Key.Sort, post.Row)
-	return err == nil && p.Visibility == social.Public
+	if err != nil || p.Visibility != social.Public {
+		return false
+	}
+	author, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.User(p.Author)})
+	return err == nil && schema.StandingOf(author[0]) == ""
 }

@@ -335,11 +335,8 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 		}
 		return t.tell(l, p, schema.Post(post))
 	}
-	if k.Family == schema.FamilyReach {
-		if user, what, _ := schema.Split(k); what == schema.ReachStanding {
-			return errors.Join(t.tell(l, p, schema.User(user)), t.tellBelow(l, p, schema.User(user)))
-		}
-		return nil
+	if k.Family == schema.FamilyReach || k.Family == schema.FamilyDiscounted {
+		return t.tellModerated(l, p, k)
 	}
 	row, err := l.Get(k)
 	if err != nil {
@@ -347,6 +344,7 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	}
 	c, above, ok, err := t.view.change(k, row)
 	if err != nil || !ok {
+		delete(t.done, k) // a later change may have to retract it
 		return err
 	}
 	// What a reader gets belongs to something that it has got, in whatever order the writes
@@ -359,6 +357,21 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	t.add(p, c)
 	if c.Op == social.OpPut && p.isNew(row) {
 		return t.tellBelow(l, p, k)
+	}
+	return nil
+}
+
+// tellModerated adds what has been hidden or restored: an account with all that it has, a follow to
+// one, or its vote.
+func (t *scan) tellModerated(l store.Look, p *part, k store.Key) error {
+	t.view.retracting = true
+	defer func() { t.view.retracting = false }()
+	if k.Family == schema.FamilyDiscounted {
+		if _, counted := schema.SplitWithheld(k); counted.Family == schema.FamilyVote || counted.Family == schema.FamilyFollowing && t.view.filter.Public {
+			return t.tell(l, p, counted)
+		}
+	} else if user, what, _ := schema.Split(k); what == schema.ReachStanding {
+		return errors.Join(t.tell(l, p, schema.User(user)), t.tellBelow(l, p, schema.User(user)))
 	}
 	return nil
 }

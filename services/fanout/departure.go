@@ -64,6 +64,12 @@ func (d *derivation) depart(ctx context.Context, user string) error {
 // arrives in between must not lose the row that leads to it before its turn.
 func (d *derivation) departPosts(ctx context.Context, user string) error {
 	steps := []func(e store.Entry) error{
+		func(e store.Entry) error {
+			if a, err := schema.DecodeAudience(e.Row); err != nil || a.Visibility == social.Public {
+				return err
+			}
+			return d.add(ctx, present(schema.NeverPublic(schema.Other(e.Key)), true))
+		},
 		func(e store.Entry) error { return d.add(ctx, present(schema.Post(schema.Other(e.Key)), false)) },
 		func(e store.Entry) error { return d.withdraw(ctx, user, schema.Other(e.Key), e.Row) },
 		func(e store.Entry) error { return d.bury(ctx, user, schema.Other(e.Key)) },

@@ -6,6 +6,7 @@
 package media
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,9 +74,14 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	return m.Media, err
 }
 
-// own returns something that who has uploaded. Absence is confirmed by a majority.
+// confirmed is find, whose NotFound a majority has confirmed.
+func (s *Service) confirmed(ctx context.Context, id string) (schema.Medium, error) {
+	return schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.find(ctx, id) })
+}
+
+// own returns something that who has uploaded.
 func (s *Service) own(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
-	m, err := schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.find(ctx, id) })
+	m, err := s.confirmed(ctx, id)
 	if err == nil && m.Owner != who.User {
 		err = none(id)
 	}
@@ -190,32 +196,80 @@ type Content struct {
 	io.ReadSeekCloser
 	ID, Type string
 	Size     int64
+	// Public says that a visitor without a token can find it, in a post or a profile.
+	Public bool
 }
 
 // Open opens the original or the preview, without asking who wants it: the id is only told to
 // those who may see it.
 func (s *Service) Open(ctx context.Context, id string, preview bool) (Content, error) {
-	m, err := schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.find(ctx, id) })
-	if err == nil && preview && m.PreviewSize == 0 {
-		err = none(id)
-	}
+	m, err := s.confirmed(ctx, id)
 	if err != nil {
 		return Content{}, err
 	}
-	if owner, err := s.cfg.Rows.Get(ctx, schema.User(m.Owner)); err == nil && schema.StandingOf(owner).Hidden() {
+	hidden, public := s.audience(ctx, m)
+	if hidden {
 		return Content{}, none(id)
 	}
-	f, err := s.cfg.Files.Open(ctx, id)
+	c, err := s.open(ctx, m, preview)
+	c.Public = public
+	return c, err
+}
+
+// audience reports whether the owner of m is hidden, and whether m is public. While that cannot be
+// read, it is neither.
+func (s *Service) audience(ctx context.Context, m schema.Medium) (hidden, public bool) {
+	rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.User(m.Owner), schema.Post(cmp.Or(m.UsedBy, m.Owner))})
+	if err != nil {
+		return false, false
+	}
+	standing := schema.StandingOf(rows[0])
+	if m.UsedBy == m.Owner || !rows[1].Exists() {
+		return standing.Hidden(), m.UsedBy == m.Owner
+	}
+	p, err := schema.DecodePost(m.UsedBy, rows[1])
+	return standing.Hidden(), err == nil && p.Visibility == social.Public && standing == ""
+}
+
+// Inspect is Open for moderators: it also opens the files of hidden accounts.
+func (s *Service) Inspect(ctx context.Context, id string, preview bool) (Content, error) {
+	m, err := s.confirmed(ctx, id)
+	if err != nil {
+		return Content{}, err
+	}
+	return s.open(ctx, m, preview)
+}
+
+func (s *Service) open(ctx context.Context, m schema.Medium, preview bool) (Content, error) {
+	if preview && m.PreviewSize == 0 {
+		return Content{}, none(m.ID)
+	}
+	f, err := s.cfg.Files.Open(ctx, m.ID)
 	if errors.Is(err, store.ErrNotFound) {
-		err = none(id)
+		err = none(m.ID)
 	}
 	if err != nil {
 		return Content{}, err
 	}
 	if preview {
-		return Content{&part{f, m.Size, m.PreviewSize, 0}, id, m.PreviewType, m.PreviewSize}, nil
+		return Content{ReadSeekCloser: &part{f, m.Size, m.PreviewSize, 0}, ID: m.ID, Type: m.PreviewType, Size: m.PreviewSize}, nil
 	}
-	return Content{&part{f, 0, m.Size, 0}, id, m.Type, m.Size}, nil
+	return Content{ReadSeekCloser: &part{f, 0, m.Size, 0}, ID: m.ID, Type: m.Type, Size: m.Size}, nil
+}
+
+// Preserve copies media as the evidence of a report, and returns the id of the copy. That stays while
+// the report is open, whatever happens to the original, and goes about a day after it was made or as
+// soon as the report is closed, whichever is later.
+func (s *Service) Preserve(ctx context.Context, id, report string) (string, error) {
+	m, err := s.confirmed(ctx, id)
+	if err != nil {
+		return "", err
+	}
+	copied, err := s.cfg.Files.Copy(ctx, id, append(schema.EncodeMedium(m), schema.Text(schema.FieldReport, report))...)
+	if errors.Is(err, store.ErrNotFound) {
+		err = none(id)
+	}
+	return copied, err
 }
 
 // Copy writes the original to w.

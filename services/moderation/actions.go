@@ -23,6 +23,7 @@ type matter struct {
 	user    social.User
 	address string
 	post    social.Post
+	deleted bool // the author has deleted the post, of which only id and author are known
 	report  social.Report
 }
 
@@ -38,7 +39,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	if !text.Seen(n.Reason) && !slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action) {
 		return social.Action{}, social.InvalidField("reason", "is needed: the owner is told why")
 	}
-	m, err := s.find(ctx, n)
+	m, err := s.find(ctx, who, n)
 	if err == nil {
 		err = by.over(m.user)
 	}
@@ -57,10 +58,13 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 }
 
 // find reads what an action names.
-func (s *Service) find(ctx context.Context, n social.NewAction) (m matter, err error) {
+func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m matter, err error) {
 	if n.Report != "" {
 		if m.report, err = document[social.Report](ctx, s.Rows, schema.Report(social.ReportResolved, n.Report), schema.Report(social.ReportOpen, n.Report)); err != nil {
 			return m, err
+		}
+		if against(m.report, who) {
+			return m, missing(schema.Report(social.ReportOpen, n.Report))
 		}
 		if n.Action == social.ActRemove || n.Action == social.ActMarkSensitive {
 			n.Post = cmp.Or(n.Post, m.report.Post)
@@ -70,7 +74,7 @@ func (s *Service) find(ctx context.Context, n social.NewAction) (m matter, err e
 		}
 	}
 	if n.Post != "" {
-		if m.post, err = s.Posts.Inspect(ctx, n.Post); err != nil {
+		if m.post, m.deleted, err = s.post(ctx, who, n); err != nil {
 			return m, err
 		}
 		if m.post.RepostOf != "" {
@@ -91,6 +95,20 @@ func (s *Service) find(ctx context.Context, n social.NewAction) (m matter, err e
 	return m, err
 }
 
+// post returns the post that an action names. A deleted one can be named while a report on it is open,
+// unless the action would change it.
+func (s *Service) post(ctx context.Context, who social.Identity, n social.NewAction) (p social.Post, deleted bool, _ error) {
+	p, gone := s.Posts.Inspect(ctx, n.Post)
+	if social.KindOf(gone) != social.NotFound || n.Action == social.ActMarkSensitive || n.Action == social.ActRestore {
+		return p, false, gone
+	}
+	c, err := s.complaint(ctx, who, n.Post, func(c complaint) bool { return c.Post == n.Post })
+	if err != nil || c.ID == "" {
+		return p, false, cmp.Or(err, gone)
+	}
+	return social.Post{ID: c.Post, Author: c.User}, true, nil
+}
+
 func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remember schema.Remember) (err error) {
 	var w store.Write
 	held := m.report.Kind == social.ReportHeld && m.report.State == social.ReportOpen
@@ -98,6 +116,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 	case held && a.Action == social.ActApprove:
 		a.Post, err = s.release(ctx, m.report)
 	case held && a.Action == social.ActRemove && a.Post == "": // its job ends below
+	case m.deleted && a.Action == social.ActRemove: // only its reports are left
 	default:
 		w.Mutations, err = effect(*a, m)
 	}
@@ -162,6 +181,9 @@ func effect(a social.Action, m matter) ([]store.Mutation, error) {
 		// Log-ins from the other side of a split end, too.
 		return append(standing(schema.Flag(schema.FieldSilenced, false), schema.Flag(schema.FieldSuspended, false)), schema.NextGeneration(a.User, a.CreatedAt)), nil
 	case social.ActDelete:
+		if m.user.Standing == social.Pending {
+			return append(schema.UserRemoval(a.User), store.Mutation{Key: schema.NeverPublic(a.User), Op: store.Put}), nil
+		}
 		return schema.UserRemoval(a.User), nil
 	case social.ActApprove:
 		if m.user.Standing != social.Pending {

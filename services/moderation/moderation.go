@@ -23,6 +23,11 @@ type Jobs interface {
 	Delete(ctx context.Context, who social.Identity, id string) error
 }
 
+// Media is what the service needs of services/media, which keeps the evidence of reports.
+type Media interface {
+	Preserve(ctx context.Context, id, report string) (string, error)
+}
+
 // Service implements moderation. All its fields are required. It is safe for concurrent use. The
 // bounds that the tags of its inputs state are the caller's to check.
 type Service struct {
@@ -31,6 +36,7 @@ type Service struct {
 	Posts  *posts.Service
 	Policy *policy.Service
 	Jobs   Jobs
+	Media  Media
 	Mail   users.Mail
 	// Ended is called after the tokens of an account were ended.
 	Ended func(ctx context.Context, user string)
@@ -109,15 +115,27 @@ func document[T any](ctx context.Context, rows store.Rows, keys ...store.Key) (n
 			return schema.DecodeDocument[T](row)
 		}
 	}
-	return none, social.Errorf(social.NotFound, "there is no %s %.40q", schema.KindOf(keys[0].Family).Name, schema.Last(keys[0]))
+	return none, missing(keys[0])
 }
 
-// Log lists what moderators have done, newest first.
+func missing(k store.Key) error {
+	return social.Errorf(social.NotFound, "there is no %s %.40q", schema.KindOf(k.Family).Name, schema.Last(k))
+}
+
+// Log lists what moderators have done, newest first. It does not tell who of reports on who.
 func (s *Service) Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Action]{}, store.Coverage{}, err
 	}
-	return schema.Documents[social.Action](ctx, s.Rows, schema.Action(""), cut)
+	page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), cut, func(a social.Action) bool {
+		return a.User == who.User && a.Action == social.ActDismiss
+	})
+	for i, a := range page.Items {
+		if a.User == who.User {
+			page.Items[i].Report = ""
+		}
+	}
+	return page, coverage, err
 }
 
 // User returns an account, also one that is hidden from everybody else.

@@ -17,6 +17,7 @@ import (
 // report of the same is open, it returns that.
 func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error) {
 	r := social.Report{Kind: social.ReportComplaint, Reporter: who.User, Reason: n.Reason, Comment: text.Lines(n.Comment)}
+	var media []social.Media
 	switch {
 	case !text.Seen(n.Reason):
 		return r, social.InvalidField("reason", "must say what is wrong")
@@ -25,7 +26,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 		if err != nil {
 			return r, err
 		}
-		n.User, r.Post = p.Author, p.ID
+		n.User, r.Post, media = p.Author, p.ID, p.Media
 		show(&r, p)
 	case n.User == "":
 		return r, social.InvalidField("post", "is missing, as is user: say what you report")
@@ -42,7 +43,12 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	case len(earlier) > 0:
 		return earlier[0], nil
 	}
-	return s.file(ctx, u, r)
+	r.ID = s.newID(u.ID)
+	evidence, err := s.preserve(ctx, r.ID, media)
+	if err != nil {
+		return r, err
+	}
+	return s.file(ctx, u, r, evidence...)
 }
 
 // show gives a report a copy of a post, which its author may change or delete.
@@ -54,10 +60,10 @@ func show(r *social.Report, p social.Post) {
 }
 
 // file opens a report about an account. It fails with store.ErrExists if r has the id of an earlier one.
-func (s *Service) file(ctx context.Context, u social.User, r social.Report) (social.Report, error) {
+func (s *Service) file(ctx context.Context, u social.User, r social.Report, fields ...store.FieldValue) (social.Report, error) {
 	id := s.newID(u.ID)
 	r.ID, r.CreatedAt, r.State, r.User, r.Username = cmp.Or(r.ID, id), social.TimeOf(id), social.ReportOpen, u.ID, u.Username
-	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: schema.Filing(r)}); err != nil {
+	if _, err := s.Rows.Write(ctx, store.Write{Serial: true, Mutations: schema.Filing(r, fields...)}); err != nil {
 		return r, fmt.Errorf("write report %s: %w", r.ID, err)
 	}
 	return r, nil
@@ -91,18 +97,18 @@ func resolution(r social.Report, by social.Action) []store.Mutation {
 	}
 }
 
-// Reports lists the reports in a state, newest first.
+// against reports whether r is a complaint about who. To who it does not exist, whatever their role:
+// its words may identify the reporter.
+func against(r social.Report, who social.Identity) bool {
+	return r.Kind == social.ReportComplaint && r.User == who.User
+}
+
+// Reports lists the reports in a state, newest first, without complaints about who.
 func (s *Service) Reports(ctx context.Context, who social.Identity, state string, cut social.Cut) (social.Page[social.Report], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}
-	page, coverage, err := schema.Documents[social.Report](ctx, s.Rows, schema.Report(state, ""), cut)
-	for i, r := range page.Items {
-		if r.User == who.User {
-			page.Items[i].Reporter = "" // nobody learns who reported them
-		}
-	}
-	return page, coverage, err
+	return schema.Documents(ctx, s.Rows, schema.Report(state, ""), cut, func(r social.Report) bool { return against(r, who) })
 }
 
 // Appeal answers an action that who was told of, once.

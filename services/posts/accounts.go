@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -104,6 +105,55 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 		withheld[schema.Other(follows[i])] = !row.Exists()
 	}
 	return withheld, err
+}
+
+// reviewer returns the viewer, with Reviewing set for a moderator or the operator.
+func (s *Service) reviewer(ctx context.Context, viewer social.Identity) social.Identity {
+	if !viewer.Anonymous() {
+		self, _ := s.self(ctx, viewer) // if it cannot be read, the viewer sees what members see
+		viewer.Reviewing = self.staff || viewer.User == social.Operators
+	}
+	return viewer
+}
+
+// author returns the id of the user that ref names. A reviewer also finds a hidden account.
+func (s *Service) author(ctx context.Context, viewer social.Identity, ref string) (string, error) {
+	id, absent := s.users.Resolve(ctx, ref)
+	if !viewer.Reviewing || social.KindOf(absent) != social.NotFound {
+		return id, absent
+	}
+	id = ref
+	if name, isName := strings.CutPrefix(ref, "@"); isName {
+		ids, err := s.users.IDs(ctx, []string{social.FoldName(name)})
+		if err != nil {
+			return "", err
+		}
+		id = ids[0]
+	}
+	if _, ok := social.SlotOf(id); !ok {
+		return "", absent
+	}
+	found, err := s.accounts(ctx, id)
+	if err == nil && !found[0].standing.Hidden() {
+		err = absent
+	}
+	return id, err
+}
+
+// hideFromReviewer is hideBlocked, except that a silenced or suspended author cannot hide from a
+// moderator by a block.
+func (s *Service) hideFromReviewer(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
+	all, err := s.accounts(ctx, authors...)
+	if err != nil {
+		return err
+	}
+	var others []string
+	for i, a := range all {
+		if a.standing == "" {
+			others = append(others, authors[i])
+		}
+	}
+	return s.hideBlocked(ctx, viewer, views, others)
 }
 
 // hideUnsearchable clears the posts of accounts that do not want to be found.

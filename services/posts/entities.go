@@ -23,6 +23,16 @@ func (s *Service) named(ctx context.Context, t string) (found []text.Entity, use
 	if err != nil {
 		return found, nil, fmt.Errorf("resolve mentions: %w", err)
 	}
+	holders := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
+	accounts, err := optional(s.accounts(ctx, holders...))
+	if err != nil {
+		return found, nil, fmt.Errorf("resolve mentions: %w", err)
+	}
+	for i, a := range accounts {
+		if a.standing.Hidden() { // its name is as if nobody had it
+			ids[slices.Index(ids, holders[i])] = ""
+		}
+	}
 	users = map[string]string{}
 	for i, id := range ids {
 		users[names[i]] = id

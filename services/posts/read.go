@@ -24,6 +24,11 @@ func (s *Service) Get(ctx context.Context, viewer social.Identity, id string) (s
 // Absence is confirmed by a majority, since a client may learn of a post before all owners have it.
 func (s *Service) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	v, err := s.confirmed(ctx, viewer, id)
+	if social.KindOf(err) == social.NotFound {
+		if viewer = s.reviewer(ctx, viewer); viewer.Reviewing {
+			v, err = s.resolveOne(ctx, viewer, id)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +57,8 @@ func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref stri
 	if err != nil {
 		return none, err
 	}
-	author, err := s.users.Resolve(ctx, ref)
+	viewer = s.reviewer(ctx, viewer)
+	author, err := s.author(ctx, viewer, ref)
 	if err != nil {
 		return none, err
 	}
@@ -125,6 +131,9 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 		}
 	}
 	authors = authorsOf(viewer, views)
+	if viewer.Reviewing {
+		return s.hideFromReviewer(ctx, viewer, views, authors)
+	}
 	withheld, err := s.Withheld(ctx, viewer, authors)
 	if err != nil {
 		return err

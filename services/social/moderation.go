@@ -68,7 +68,7 @@ type Report struct {
 	Comment   string    `json:"comment,omitempty"`
 	Post      string    `json:"post,omitempty"`
 	Text      string    `json:"text,omitempty" doc:"What the post said at the time. It is kept while the report is open."`
-	Media     []string  `json:"media,omitempty" nullable:"false" doc:"The paths of its pictures, videos and sounds."`
+	Media     []string  `json:"media,omitempty" nullable:"false" doc:"The paths of its pictures, videos and sounds. With a moderator's token they load while the report is open, even if the author has deleted them."`
 	Job       string    `json:"job,omitempty" doc:"The account's job that has the post which is held."`
 	Against   string    `json:"against,omitempty" doc:"The id of the action that an appeal answers."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`

@@ -36,6 +36,9 @@ type Identity struct {
 	Generation string
 	// Queue is set for a worker token, and names the only queue on which it may work.
 	Queue string
+	// Reviewing is set for a moderator who asks for the posts of an account or for one post: these
+	// are shown although their author is silenced or suspended.
+	Reviewing bool
 }
 
 // Anonymous reports whether nobody is logged in.

@@ -69,6 +69,10 @@ func moderating(t *testing.T, s *stage) {
 	mia.shows("main", "Nothing waits")
 	author := s.page(ada, "#/home")
 	author.shows(".told", "No ads")
+	author.run(pastes)
+	author.visible(".tray li img")
+	author.send(".composer", "text", "my stall")
+	author.shows(".post .text", "my stall")
 
 	mia.goTo("#/moderation/filters")
 	mia.send("#filter", "phrase", "raisins")
@@ -89,6 +93,10 @@ func moderating(t *testing.T, s *stage) {
 	mia.shows("main .item", "@mia: suspend @ada")
 	mia.goTo("#/moderation/open")
 	mia.shows("main .item", "I will stop")
+	mia.goTo("#/moderation/user/@ada") // suspended
+	mia.shows("main .item blockquote", "my stall")
+	mia.press("Show file 1")
+	mia.until(`document.querySelector('img.evidence')?.naturalWidth > 0`)
 
 	mia.goTo("#/moderation/joining")
 	mia.send("#invite")

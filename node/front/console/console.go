@@ -32,7 +32,7 @@ const PublicPage = "public"
 // policy allows the page to run its own modules, to call its own node and to show pictures,
 // and nothing else. With trusted types, browsers refuse to parse strings as markup, so that users'
 // texts cannot inject any, even where our code forgets to escape them.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' https: data:; media-src 'self'; " +
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' https: data: blob:; media-src 'self' blob:; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
 // asset is an embedded file, plain and compressed. It is compressed for the first browser, not at

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/node/client"
 	"grapevine/p2p"
@@ -89,7 +90,7 @@ func (e *explanation) look(keys ...store.Key) []mergedRow {
 		e.place(p, here[0].Slot, answers)
 		for at, k := range here {
 			row := mergeHeld(k, at, answers)
-			if seen := e.sees(k); !seen || e.viewer != nil && !row.row.Exists() {
+			if seen := e.sees(k, row.row); !seen || e.viewer != nil && !row.row.Exists() {
 				row = mergedRow{key: k} // as if it had never been
 			}
 			out = append(out, row)
@@ -101,17 +102,24 @@ func (e *explanation) look(keys ...store.Key) []mergedRow {
 
 // sees reports whether the viewer may see a row, if it exists. It costs the same whether
 // or not it does.
-func (e *explanation) sees(k store.Key) bool {
+func (e *explanation) sees(k store.Key, row crdt.Row) bool {
 	if e.viewer == nil {
 		return true
 	}
 	owner, other, _ := schema.Split(k)
 	own := !e.viewer.Anonymous() && owner == e.viewer.User
 	switch k.Family {
-	case schema.FamilyUser, schema.FamilyName, schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyHighFollower:
-		return true // profiles, follows and their number are public
-	case schema.FamilyCredential, schema.FamilyMerged:
+	case schema.FamilyUser, schema.FamilyHighFollower: // profiles, follows and their number are public
+		return e.seesAccounts(owner)
+	case schema.FamilyFollowing, schema.FamilyFollower:
+		return e.seesAccounts(owner, other)
+	case schema.FamilyName:
+		claim, claimed := row.First()
+		return claimed && e.seesAccounts(string(claim.Value))
+	case schema.FamilyCredential:
 		return own
+	case schema.FamilyMerged:
+		return own && e.seesAccounts(other)
 	case schema.FamilyPost:
 		return e.seesPost(owner)
 	case schema.FamilyAuthorPost:
@@ -120,6 +128,15 @@ func (e *explanation) sees(k store.Key) bool {
 		return own && e.seesPost(other)
 	}
 	return false
+}
+
+// seesAccounts reports whether none of some accounts is suspended or waits for approval.
+func (e *explanation) seesAccounts(ids ...string) bool {
+	return !slices.ContainsFunc(ids, func(id string) bool {
+		k := schema.User(id)
+		answers := e.gather(e.ctx, e.cfg.Store.Ring().PartitionOf(k.Slot), []store.Key{k})
+		return schema.StandingOf(mergeHeld(k, 0, answers).row).Hidden()
+	})
 }
 
 func (e *explanation) seesPost(id string) bool {

@@ -21,26 +21,41 @@ var errIncomplete = fmt.Errorf("%w: pieces are missing", store.ErrNotFound)
 // block is copied. A single part gives a copy with the same hashes. The file exists when the
 // returned mutations have been written, as those of CreateFor.
 func (s *Service) Join(ctx context.Context, owner string, parts []string) (File, []store.Mutation, error) {
-	ctx = remembering(ctx)
-	f, rest, err := s.tryJoin(ctx, ctx, owner, parts)
-	if errors.Is(err, errIncomplete) {
-		return s.tryJoin(ctx, schema.Majority(ctx), owner, parts)
-	}
-	return f, rest, err
-}
-
-// tryJoin is Join, which reads the pieces with a context of their own.
-func (s *Service) tryJoin(ctx, reads context.Context, owner string, parts []string) (File, []store.Mutation, error) {
-	d, err := s.draft(owner)
+	d, f, err := s.joined(remembering(ctx), owner, parts)
 	if err != nil {
-		return File{}, nil, err
-	}
-	f, err := s.join(ctx, reads, d, parts)
-	if err != nil {
-		d.abandon(ctx)
 		return File{}, nil, err
 	}
 	return f, d.rest(f), nil
+}
+
+// Copy makes a file with the content of another, in the same slot and with further fields in its
+// row, and returns its id. No block is copied. Like any new file, it goes after a day unless it is
+// kept or held.
+func (s *Service) Copy(ctx context.Context, id string, fields ...store.FieldValue) (string, error) {
+	ctx = remembering(ctx)
+	d, f, err := s.joined(ctx, id, []string{id})
+	if err != nil {
+		return "", err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return f.ID, d.write(ctx, append(d.content(f), fields...))
+}
+
+// joined returns a draft with the pieces of the parts. If some are missing, it asks a majority.
+func (s *Service) joined(ctx context.Context, owner string, parts []string) (d *draft, f File, err error) {
+	for _, reads := range []context.Context{ctx, schema.Majority(ctx)} {
+		if d, err = s.draft(owner); err != nil {
+			break
+		}
+		if f, err = s.join(ctx, reads, d, parts); err != nil {
+			d.abandon(ctx)
+		}
+		if !errors.Is(err, errIncomplete) {
+			break
+		}
+	}
+	return d, f, err
 }
 
 func (s *Service) join(ctx, reads context.Context, d *draft, parts []string) (File, error) {

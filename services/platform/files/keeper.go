@@ -176,13 +176,13 @@ func (k *Keeper) settle(ctx context.Context, id string) error {
 	return k.write(ctx, Remove(id), done)
 }
 
-// held reports whether a job needs the file of a row. Then it is looked at again next time.
+// held reports whether a job or an open report needs the file of a row. Then it is looked at again next time.
 func (k *Keeper) held(ctx context.Context, row crdt.Row) (bool, error) {
-	job, ok := schema.Holder(row)
+	holder, ok := schema.Holder(row)
 	if !ok {
 		return false, nil
 	}
-	rows, err := k.cfg.Rows.GetMany(ctx, []store.Key{job})
+	rows, err := k.cfg.Rows.GetMany(ctx, []store.Key{holder})
 	return err == nil && rows[0].Exists(), err
 }
 

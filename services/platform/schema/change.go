@@ -2,6 +2,7 @@ package schema
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/zeebo/xxh3"
 
@@ -35,4 +36,10 @@ const (
 // ApplicationKey is the key of such a row.
 func ApplicationKey(kind, id string) store.Key {
 	return pair(FamilyApplicationKey, social.Operators, kind+separator+id)
+}
+
+// NeverPublic is the key of the fact that a deleted post or account was never public, so that the
+// public change feed does not name it. The key has a hash of the id.
+func NeverPublic(id string) store.Key {
+	return single(FamilyNeverPublic, social.DerivedID(uint16(slot(id)), time.UnixMilli(0), "never public", id))
 }

@@ -114,6 +114,7 @@ const (
 	FieldKept    uint8 = 2 // something refers to the file
 	FieldDue     uint8 = 3 // nothing did after a day
 	FieldHeld    uint8 = 4 // the job that needs the file
+	FieldReport  uint8 = 5 // the report whose evidence the file is
 
 	FieldMedium      uint8 = 10 // what picture, video or sound the file is
 	FieldDescription uint8 = 11 // of what is to be seen or heard
@@ -136,6 +137,9 @@ const (
 	FieldObjectPublic   uint8 = 2
 	FieldObjectPartSums uint8 = 3
 )
+
+// FieldEvidence has, on an open report, the ids of the copies of the post's media by those of the originals.
+const FieldEvidence uint8 = 1
 
 // The fields of a job row.
 const (
@@ -189,8 +193,9 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldMatter: "matter", FieldAct: "act"},
 	FamilyFile: {
-		FieldContent: "content", FieldKept: "kept", FieldDue: "due to go", FieldHeld: "held for", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
+		FieldContent: "content", FieldKept: "kept", FieldDue: "due to go", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
 	},
+	FamilyReport:   {FieldEvidence: "evidence"},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},
 	FamilyObject:   {FieldObjectTags: "tags", FieldObjectPublic: "public", FieldObjectPartSums: "checksums of the parts"},
 	FamilyUpload:   {FieldObjectPublic: "public"},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"grapevine/crdt"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -111,8 +112,12 @@ func HoldFile(file, user, job string) store.Mutation {
 	return store.Mutation{Key: File(file), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: FieldHeld, Value: []byte(Job(user, job).Sort)}}}
 }
 
-// Holder returns the key of the job for which the file of a row was held last, and false if it never was.
+// Holder returns the key of the job or the open report for which the file of a row was held last, and
+// false if it never was.
 func Holder(row crdt.Row) (store.Key, bool) {
+	if report := TextOf(row, FieldReport); report != "" {
+		return Report(social.ReportOpen, report), true
+	}
 	f, held := row.Field(FieldHeld)
 	return keyOf(FamilyJob, string(f.Value)), held
 }
@@ -120,5 +125,5 @@ func Holder(row crdt.Row) (store.Key, bool) {
 // IsLoose reports whether the file of a row goes when it is a day old.
 func IsLoose(row crdt.Row) bool {
 	_, held := row.Field(FieldHeld)
-	return !held && !IsKept(row)
+	return !held && !IsKept(row) && !IsSet(row, FieldReport)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -20,11 +21,27 @@ func Report(state, id string) store.Key {
 	return store.Key{Slot: slot(id), Family: FamilyReport, Sort: state + separator + id}
 }
 
+// OpenReportsBeside selects the open reports in the slot of an account, post or file. They include all
+// on its account. After, when not empty, is the id of the last one already seen.
+func OpenReportsBeside(id, after string, limit int) store.Range {
+	r := Of(FamilyReport, social.ReportOpen, after, false, limit)
+	r.Slot = slot(id)
+	return r
+}
+
+// Evidence reads FieldEvidence.
+func Evidence(report crdt.Row) (copies map[string]string, err error) {
+	if f, ok := report.Field(FieldEvidence); ok {
+		err = decodeDocument(f.Value, &copies)
+	}
+	return copies, err
+}
+
 // Filing returns the mutations that open a report: its row, and the one by which it is found under
 // its account. They fail with store.ErrExists if there has been one with the id.
-func Filing(r social.Report) []store.Mutation {
+func Filing(r social.Report, fields ...store.FieldValue) []store.Mutation {
 	return []store.Mutation{
-		{Key: Report(social.ReportOpen, r.ID), Op: store.Put, Value: Document(r)},
+		{Key: Report(social.ReportOpen, r.ID), Op: store.Put, Value: Document(r), Fields: fields},
 		{Key: pair(FamilyReported, r.User, matter(r)+r.ID), Op: store.Put, If: store.IfAbsent},
 	}
 }
@@ -99,31 +116,37 @@ func RecoveryCode(user, code string) store.Key {
 
 // Documents returns a page of the documents of an indexed family whose keys end in an id, newest
 // first, and how many partitions answered. Their keys begin with that of first, which has no id.
-func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut social.Cut) (social.Page[T], store.Coverage, error) {
-	page := social.Page[T]{Items: []T{}}
-	cut, err := Verify(cut)
-	if err != nil {
-		return page, store.Coverage{}, err
-	}
-	entries, coverage, err := rows.ScanIndex(ctx, store.IndexRange{
-		Family: first.Family, After: first.Sort + cmp.Or(cut.Cursor, maxID), Reverse: true, Limit: cut.Limit + 1,
-	})
-	if err != nil {
-		return page, coverage, fmt.Errorf("list rows of the kind %q: %w", KindOf(first.Family).Name, err)
-	}
-	for i, e := range entries {
-		if !strings.HasPrefix(e.Key.Sort, first.Sort) {
-			break
-		}
-		if i == cut.Limit {
-			page.Next = Last(entries[i-1].Key)
-			break
-		}
-		item, err := DecodeDocument[T](e.Row)
-		if err != nil {
-			return page, coverage, err
-		}
-		page.Items = append(page.Items, item)
-	}
-	return page, coverage, nil
+// Hidden, which may be nil, selects documents to leave out.
+func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut social.Cut, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
+	var least store.Coverage
+	var entries []store.Entry
+	page, err := List[T]{
+		Scan: func(ctx context.Context, after string, limit int) (ids []string, err error) {
+			var coverage store.Coverage
+			entries, coverage, err = rows.ScanIndex(ctx, store.IndexRange{Family: first.Family, After: first.Sort + cmp.Or(after, maxID), Reverse: true, Limit: limit})
+			if err != nil {
+				return nil, fmt.Errorf("list rows of the kind %q: %w", KindOf(first.Family).Name, err)
+			}
+			if least.Asked == 0 || coverage.Answered < least.Answered {
+				least = coverage
+			}
+			for _, e := range entries {
+				if strings.HasPrefix(e.Key.Sort, first.Sort) {
+					ids = append(ids, Last(e.Key))
+				}
+			}
+			return ids, nil
+		},
+		Load: func(_ context.Context, ids []string) (items []T, err error) {
+			items = make([]T, len(ids))
+			for i := range ids {
+				if items[i], err = DecodeDocument[T](entries[i].Row); err != nil {
+					return nil, err
+				}
+			}
+			return items, nil
+		},
+		Hidden: func(item T) bool { return hidden != nil && hidden(item) },
+	}.Page(ctx, cut)
+	return page, least, err
 }

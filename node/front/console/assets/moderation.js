@@ -1,7 +1,7 @@
 // The moderators' pages: what waits for them, what they did, and the rules of the community.
 
 import { again, ago, ask, button, choice, el, form, input, say, submit, values } from './dom.js';
-import { call, get, meet, newKey, part, post, put, viewer, whoIs } from './api.js';
+import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
 import { endless } from './feed.js';
 
 const base = '/v1/moderation';
@@ -22,6 +22,19 @@ const account = (id, name) => el('a', { href: `#/moderation/user/${part(id)}`, d
 const words = (text, name = 'p') => text && el(name, { class: 'text', dir: 'auto' }, text);
 const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ': ', el('strong', {}, a.action.replace('_', ' ')), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
 
+// file returns a button that loads a picture, video or sound with the moderator's token, which a link
+// would not send, and shows it in its place.
+function file(path, i) {
+  const show = button(`Show file ${i + 1}`, async () => {
+    const blob = await (await send('GET', path)).blob();
+    const src = URL.createObjectURL(blob);
+    show.replaceWith(blob.type.startsWith('image/') ? el('img', { class: 'evidence', src, alt: `File ${i + 1}` }) : el('video', { class: 'evidence', src, controls: true }));
+  });
+  return show;
+}
+
+const reviewed = (p) => [el('a', { class: 'dim', href: `#/moderation/post/${part(p.id)}` }, ago(p.created_at)), words(p.content_warning), words(p.text, 'blockquote'), el('div', { class: 'row' }, p.media?.map((m, i) => file(m.url, i)))];
+
 const kinds = {
   report: ['Report', 'warn', 'silence', 'suspend', 'dismiss'], held: ['Post to approve', 'approve', 'dismiss', 'suspend'],
   sign_up: ['Sign-up', 'approve', 'delete'], appeal: ['Appeal', 'restore', 'warn', 'dismiss'],
@@ -31,7 +44,7 @@ function report(r) {
   const [kind, ...names] = kinds[r.kind];
   return [el('span', { class: 'pill' }, kind), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `by @${whoIs(r.reporter).username} · `, ago(r.created_at)),
     words(r.reason), words(r.comment), words(r.text, 'blockquote'),
-    el('div', { class: 'row' }, r.post && el('a', { href: `#/post/${part(r.post)}` }, 'The post'), r.media?.map((href, i) => el('a', { href, target: '_blank' }, `File ${i + 1}`))),
+    el('div', { class: 'row' }, r.post && el('a', { href: `#/moderation/post/${part(r.post)}` }, 'The post'), r.media?.map(file)),
     r.outcome ? deed(r.outcome) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names)];
 }
 
@@ -73,13 +86,14 @@ const pages = {
     return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', el('span', { class: 'pill failing' }, u.standing)), words(u.bio),
       actions({ user: u.id }, u.standing === 'pending' ? ['approve', 'delete'] : ['warn', u.standing ? 'restore' : 'silence', 'suspend', 'delete']),
       el('div', { class: 'row answers' }, reset('Reset the password', ''), isAdmin() && reset('Reset it and two-factor', '?two_factor=true')), link),
-    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && card('role', (f) => call('PUT', `/v1/users/${u.id}/role`, f).then(() => say('Saved')), 'Save', choice('Role', 'role', { member: 'Member', moderator: 'Moderator', admin: 'Admin' }, u.role)), find];
+    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && card('role', (f) => call('PUT', `/v1/users/${u.id}/role`, f).then(() => say('Saved')), 'Save', choice('Role', 'role', { member: 'Member', moderator: 'Moderator', admin: 'Admin' }, u.role)), find,
+    listed(`users/${u.id}/posts`, 'There are no posts.', (p) => reviewed(p.reposted ?? p))];
   },
   async post(id) {
     const p = await get(`/v1/posts/${part(id)}`).catch((error) => { if (error.status !== 404) throw error; });
     if (!p) return el('p', { class: 'empty' }, 'The post is gone.');
-    await meet([p.author]);
-    return el('section', { class: 'card' }, account(p.author, whoIs(p.author).username), words(p.text, 'blockquote'), actions({ post: id }, ['remove', p.sensitive ? 'restore' : 'mark_sensitive', 'warn']));
+    const author = await get(`${base}/users/${p.author}`);
+    return el('section', { class: 'card' }, account(p.author, author.username), ' ', !author.standing && el('a', { href: `#/post/${part(id)}` }, 'In its thread'), ' ', reviewed(p), actions({ post: id }, ['remove', p.sensitive ? 'restore' : 'mark_sensitive', 'warn']));
   },
 };
 const tabs = { open: 'Open', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', joining: 'Joining', log: 'Log' };

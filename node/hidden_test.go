@@ -1,0 +1,196 @@
+package node_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// keptAs returns the status and the Cache-Control of the reply to somebody's request for a file.
+func (w *town) keptAs(name string, node int, url string) string {
+	r, reply := httptest.NewRequest(http.MethodGet, url, nil), httptest.NewRecorder()
+	if token := w.tokens[name]; token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	w.nodes[node].Handler().ServeHTTP(reply, r)
+	return fmt.Sprint(reply.Code, " ", reply.Header().Get("Cache-Control"))
+}
+
+func (w *town) shows(name string, node int, n client.NewPost) (post, url string) {
+	picture := sure(w.as(name, node).Upload(w.t.Context(), strings.NewReader(dot), ""))
+	n.Media = []string{picture.ID}
+	post = sure(w.as(name, node).Post(w.t.Context(), n)).ID
+	w.rest()
+	return post, picture.URL
+}
+
+func TestSharedCachesKeepOnlyPublicFilesAndForAnHour(t *testing.T) {
+	inTown(t, 1, func(w *town) {
+		const public, private = "200 public, max-age=3600", "200 private, max-age=3600"
+		ctx, ada := w.t.Context(), w.as("ada", 0)
+		for visibility, want := range map[social.Visibility]string{social.Public: public, social.Followers: private, social.Direct: private} {
+			_, url := w.shows("ada", 0, client.NewPost{Visibility: visibility})
+			w.same(want, w.keptAs(visitor, 0, url))
+		}
+		w.same(private, w.keptAs(visitor, 0, sure(ada.Upload(ctx, strings.NewReader(dot), "")).URL)) // its post may be direct
+		w.same(public, w.keptAs(visitor, 0, sure(ada.SetAvatar(ctx, client.Me, strings.NewReader(dot))).Avatar))
+
+		_, url := w.shows("ada", 0, client.NewPost{})
+		w.moderate(0, social.NewAction{Action: social.ActSilence, User: "@ada"})
+		w.same(private, w.keptAs(visitor, 0, url))
+	})
+}
+
+func TestTheFilesOfAReportedPostStayForModeratorsUntilTheReportIsClosed(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		const kept, gone = "200 no-store", "404 no-store"
+		ctx, ada := w.t.Context(), w.as("ada", 0)
+		deleted, first := w.shows("ada", 0, directPost("look", "@bob"))
+		edited, second := w.shows("ada", 0, client.NewPost{Text: "look"})
+		var original, evidence bytes.Buffer
+		w.done(ada.LoadMedia(ctx, first, &original))
+		r := sure(w.as("bob", 1).Report(ctx, social.NewReport{Post: deleted, Reason: "obscene"}))
+		other := sure(w.as("bob", 2).Report(ctx, social.NewReport{Post: edited, Reason: "obscene"}))
+		w.done(ada.DeletePost(ctx, deleted))
+		w.done(ada.RevisePost(ctx, edited, client.PostPatch{Media: &[]string{}}))
+		w.skip(26 * time.Hour) // files that nothing holds are gone
+
+		for i := range 5 {
+			for _, url := range []string{r.Media[0], other.Media[0]} {
+				w.same(kept+" "+kept, w.keptAs("mia", i, url), w.keptAs(operator, i, url))
+				w.same(gone+" "+gone+" "+gone, w.keptAs(visitor, i, url), w.keptAs("ada", i, url), w.keptAs("bob", i, url))
+			}
+		}
+		w.done(w.as("mia", 3).LoadMedia(ctx, first, &evidence))
+		w.same("true", bytes.Equal(original.Bytes(), evidence.Bytes()))
+
+		w.moderate(4, social.NewAction{Action: social.ActRemove, Report: r.ID})
+		w.same(gone+" "+kept+" 1", w.keptAs("mia", 2, first), w.keptAs("mia", 2, second), len(w.waiting(3)))
+		w.moderate(3, social.NewAction{Action: social.ActDismiss, Report: other.ID})
+		w.skip(time.Hour)
+		files := store.Range{Slot: schema.Post(deleted).Slot, Family: schema.FamilyFile, Limit: 10}
+		w.same(gone+" 0", w.keptAs("mia", 0, second), sure(w.nodes[0].Store().Count(ctx, files)))
+	})
+}
+
+// skip sets the clocks of all nodes ahead, and lets what is due then happen.
+func (w *town) skip(d time.Duration) {
+	w.rest()
+	for _, n := range w.nodes {
+		n.ahead.Add(int64(d))
+	}
+	w.says("bob", 0, "time passes") // idle nodes look less often
+	time.Sleep(time.Minute)
+}
+
+func TestModeratorsReadThePostsOfAnAccountThatTheyHid(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		ctx, ada := w.t.Context(), w.as("ada", 0)
+		post, url := w.shows("ada", 0, client.NewPost{Text: "buy grapes"})
+		whisper := sure(ada.Post(ctx, directPost("psst", "@bob"))).ID
+		w.done(ada.Post(ctx, client.NewPost{Text: "among us", Visibility: social.Followers}))
+		w.done(ada.BlockUser(ctx, client.Me, "@mia"))
+		for i, act := range []social.Act{social.ActSilence, social.ActSuspend} {
+			w.moderate(i, social.NewAction{Action: act, User: "@ada"})
+			w.rest()
+			mia, bob := w.as("mia", i+2), w.as("bob", i+2)
+			for _, page := range []social.Page[social.Post]{
+				sure(mia.InspectPosts(ctx, "@ada", firstPage)), sure(w.as(operator, 4).InspectPosts(ctx, "@ada", firstPage)), sure(mia.UserPosts(ctx, "@ada", firstPage)),
+			} {
+				w.same("1 buy grapes", len(page.Items), page.Items[0].Text)
+			}
+			w.done(mia.GetPost(ctx, post))
+			w.done(mia.LoadMedia(ctx, url, io.Discard))
+			w.refused(404, "")(mia.GetPost(ctx, whisper))
+			w.same("[0 0 0 0]", w.finds("mia", 4))
+			w.refused(404, "")(bob.GetPost(ctx, post))
+			w.refused(403, "role")(bob.InspectPosts(ctx, "@ada", firstPage))
+		}
+		w.refused(404, "")(w.as("bob", 1).UserPosts(ctx, "@ada", firstPage))
+		w.refused(404, "")(w.as("bob", 1).LoadMedia(ctx, url, io.Discard))
+	})
+}
+
+func TestWhatIsCountedIsWhatIsListed(t *testing.T) {
+	inTown(t, 5, func(w *town) {
+		ctx := w.t.Context()
+		w.join("eve")
+		ada, bob, eve := w.as("ada", 0), w.as("bob", 1), w.as("eve", 2)
+		post := sure(ada.Post(ctx, client.NewPost{Text: "red?", Poll: &social.NewPoll{Options: []string{"yes", "no"}, EndsAt: time.Now().Add(time.Hour)}})).ID
+		for choice, name := range []string{"bob", "eve"} {
+			c := w.as(name, choice+1)
+			w.done(c.Follow(ctx, client.Me, "@ada"))
+			w.done(ada.Follow(ctx, client.Me, "@"+name))
+			w.done(c.Like(ctx, post))
+			w.done(c.Repost(ctx, post))
+			w.done(c.Vote(ctx, post, choice))
+			w.done(c.Post(ctx, client.NewPost{Text: "an answer", ReplyTo: post}))
+		}
+		w.done(bob.Post(ctx, client.NewPost{Text: "not counted anyway", ReplyTo: post, Visibility: social.Followers}))
+		w.done(bob.Befriend(ctx, client.Me, "@mia"))
+		w.done(w.as("mia", 3).Befriend(ctx, client.Me, "@bob"))
+		public := w.publicFollower()
+		// Following, followers and friends of ada; friends of mia; likes, reposts and replies; votes;
+		// suggestions for eve; follows in the public feed.
+		counts := func(want string) {
+			w.t.Helper()
+			w.rest()
+			public.read(4, 0)
+			for i := range 5 {
+				c := w.as(visitor, i)
+				a, p := sure(c.Account(ctx, "@ada")), sure(c.GetPost(ctx, post))
+				w.same(want, a.RelationCounts, sure(c.Account(ctx, "@mia")).Friends, *p.Counts, p.Poll.Options, len(sure(eve.Suggestions(ctx, client.Me, firstPage)).Items), public.has("follow"))
+				w.same(fmt.Sprint(a.Followers, p.Counts.Likes), len(sure(c.Followers(ctx, "@ada", firstPage)).Items), len(sure(c.Likes(ctx, post, firstPage)).Items))
+			}
+		}
+		const all, without = "{2 2 2} 1 {2 2 2} [{yes 1} {no 1}] 1 4", "{1 1 1} 0 {1 1 1} [{yes 0} {no 1}] 0 2"
+		counts(all)
+		w.moderate(0, social.NewAction{Action: social.ActSilence, User: "@bob"})
+		counts("{2 2 2} 1 {2 2 1} [{yes 1} {no 1}] 0 4")
+		w.moderate(1, social.NewAction{Action: social.ActSuspend, User: "@bob"})
+		counts(without)
+		w.moderate(2, social.NewAction{Action: social.ActRestore, User: "@bob"})
+		counts(all)
+		w.moderate(3, social.NewAction{Action: social.ActSuspend, User: "@bob"})
+		counts(without)
+		w.moderate(4, social.NewAction{Action: social.ActDelete, User: "@bob"})
+		counts(without)
+	})
+}
+
+func TestThePublicFeedNamesNothingThatWasNeverPublic(t *testing.T) {
+	inTown(t, 3, func(w *town) {
+		ctx, ada := w.t.Context(), w.as("ada", 0)
+		public := w.publicFollower()
+		shown := w.says("ada", 0, "for all")
+		public.read(0, 0)
+
+		removed := sure(ada.Post(ctx, client.NewPost{Text: "among us", Visibility: social.Followers})).ID
+		w.moderate(1, social.NewAction{Action: social.ActRemove, Post: removed})
+		w.done(ada.DeletePost(ctx, shown))
+		w.moderate(1, social.NewAction{Action: social.ActSilence, User: "@bob"})
+		w.done(w.as(operator, 0).ChangeSettings(ctx, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.rest()
+		applicant := sure(w.as(visitor, 1).SignUp(ctx, client.SignUp{Username: "eve", Password: townPassword})).ID
+		w.rest()
+		public.read(1, 0)
+		silenced := w.says("bob", 2, "for my followers")
+		w.done(w.as("mia", 0).Follow(ctx, client.Me, "@bob"))
+		w.done(w.as("mia", 0).Post(ctx, client.NewPost{Text: "I heard it", ReplyTo: silenced}))
+		w.moderate(2, social.NewAction{Action: social.ActDelete, User: applicant})
+		w.rest()
+		public.read(2, 0)
+
+		w.same("1 false false false", public.has("post"), strings.Contains(public.lines, removed), strings.Contains(public.lines, applicant), strings.Contains(public.lines, silenced))
+	})
+}

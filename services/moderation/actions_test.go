@@ -1,0 +1,169 @@
+package moderation_test
+
+import (
+	"errors"
+	"testing"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+func TestOneActsOnlyOnThoseOfALowerRole(t *testing.T) {
+	inWorld(t, func(w *world) {
+		ranked := []social.Identity{w.bob, w.mia, w.ada, operator}
+		for i, by := range ranked {
+			for j, on := range ranked[:3] {
+				_, err := w.act(by, social.NewAction{Action: social.ActWarn, User: on.User})
+				if refused := social.KindOf(err) == social.Forbidden; refused != (i <= j) || !refused && err != nil {
+					w.t.Errorf("rank %d warns rank %d: %v", i, j, err)
+				}
+			}
+		}
+	})
+}
+
+func TestMembersReadAndChangeNothingOfModeration(t *testing.T) {
+	inWorld(t, func(w *world) {
+		forbidden := w.fails(social.Forbidden)
+		forbidden(w.Reports(w.ctx, w.bob, social.ReportOpen, firstPage))
+		forbidden(w.Log(w.ctx, w.bob, firstPage))
+		forbidden(w.User(w.ctx, w.bob, "@eve"))
+		forbidden(w.Reset(w.ctx, w.bob, "@eve", false))
+		forbidden(w.Filters(w.ctx, w.bob))
+		forbidden(w.AddFilter(w.ctx, w.bob, social.NewFilter{Phrase: "spam", Action: "block"}))
+		forbidden(w.Invite(w.ctx, w.bob, social.NewInvite{}))
+		forbidden(w.Invites(w.ctx, w.bob, firstPage))
+		// These take an admin.
+		forbidden(w.SetRole(w.ctx, w.mia, "@bob", social.RoleModerator))
+		forbidden(w.Configure(w.ctx, w.mia, social.SettingsPatch{NewcomerDays: new(1)}))
+		forbidden(w.Reset(w.ctx, w.mia, "@bob", true))
+	})
+}
+
+func TestSilenceAndSuspensionHideAnAccountUntilItIsRestored(t *testing.T) {
+	inWorld(t, func(w *world) {
+		post := w.post(w.bob, "hello")
+		for _, step := range []struct {
+			act  social.Act
+			want string // whether others find the post and the profile, and how often log-ins have ended
+		}{{social.ActWarn, "true true 0"}, {social.ActSilence, "false true 0"}, {social.ActSuspend, "false false 1"}, {social.ActRestore, "true true 1"}} {
+			sure(w.act(w.mia, social.NewAction{Action: step.act, User: "@bob"}))
+			_, noPost := w.Posts.Get(w.ctx, w.eve, post)
+			_, noUser := w.Users.Get(w.ctx, "@bob")
+			w.shows(step.want, noPost == nil, noUser == nil, len(w.ended))
+		}
+	})
+}
+
+func TestASuspensionClosesTheReportsOnTheAccountAndNotThoseOnItsPosts(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.report(w.eve, social.NewReport{User: "@bob", Reason: "rude"})
+		w.report(w.eve, social.NewReport{Post: w.post(w.bob, "buy grapes"), Reason: "spam"})
+		sure(w.act(w.mia, social.NewAction{Action: social.ActSuspend, User: "@bob"}))
+		w.shows("[spam] [rude]", w.queue(w.mia, social.ReportOpen), w.queue(w.mia, social.ReportResolved))
+	})
+}
+
+func TestAnActionItsLogEntryAndItsNoticeAreWrittenTogetherOrNotAtAll(t *testing.T) {
+	inWorld(t, func(w *world) {
+		silence := social.NewAction{Action: social.ActSilence, User: "@bob", Key: "once"}
+		written := func(want string) {
+			w.t.Helper()
+			w.shows(want, sure(w.User(w.ctx, w.mia, "@bob")).Standing, len(w.log(w.ada)), len(w.rows.Keys(schema.FamilyNotice)))
+		}
+		w.rows.Fail(func(_ []store.Key, write bool) error {
+			if write {
+				return store.ErrUnavailable
+			}
+			return nil
+		})
+		if _, err := w.act(w.mia, silence); !errors.Is(err, store.ErrUnavailable) {
+			w.t.Errorf("without a store: %v", err)
+		}
+		w.rows.Fail(nil)
+		w.mixed = true
+		w.fails(social.Unavailable)(w.act(w.mia, silence))
+		written("2 0")
+
+		w.mixed = false
+		first := sure(w.act(w.mia, silence))
+		w.shows(first.ID+" mia", sure(w.act(w.mia, silence)).ID, w.log(w.ada)[0].ModeratorName)
+		written("silenced 3 1")
+	})
+}
+
+func TestAnActionMustFitWhatItNames(t *testing.T) {
+	inWorld(t, func(w *world) {
+		post := w.post(w.bob, "hello")
+		r := w.report(w.ada, social.NewReport{User: "@bob", Reason: "rude"})
+		w.fails(social.Invalid)(w.Act(w.ctx, w.mia, social.NewAction{Action: social.ActWarn, User: "@bob"})) // no reason
+		w.fails(social.Conflict)(w.act(w.mia, social.NewAction{Action: social.ActApprove, User: "@bob"}))
+		for _, n := range []social.NewAction{
+			{Action: social.ActWarn}, {Action: "scold", User: "@bob"}, {Action: social.ActRemove, User: "@bob"}, {Action: social.ActDismiss, User: "@bob"},
+			{Action: social.ActRemove, User: "@eve", Post: post}, {Action: social.ActWarn, User: "@eve", Report: r.ID},
+		} {
+			w.fails(social.Invalid)(w.act(w.mia, n))
+		}
+		w.shows("2", len(w.log(w.ada)))
+	})
+}
+
+func TestAHeldPostIsPublishedOnlyIfAModeratorApproves(t *testing.T) {
+	inWorld(t, func(w *world) {
+		filter := sure(w.AddFilter(w.ctx, w.mia, social.NewFilter{Phrase: "lottery", Action: social.FilterHold}))
+		n := social.NewPost{Text: "a lottery"}
+		hold := func() string {
+			tick()
+			if _, err := w.Posts.Create(w.ctx, w.bob, n); !errors.Is(err, social.ErrReview) {
+				w.t.Fatalf("the post is not held: %v", err)
+			}
+			return sure(w.Hold(w.ctx, w.bob, n)).ID
+		}
+		sure(w.act(w.mia, social.NewAction{Action: social.ActDismiss, Report: hold()}))
+		withdrawn := hold()
+		sure(withdrawn, w.Jobs.Delete(w.ctx, w.bob, withdrawn))
+		w.fails(social.Conflict)(w.act(w.mia, social.NewAction{Action: social.ActApprove, Report: withdrawn}))
+		w.shows("0", len(w.rows.Keys(schema.FamilyPost)))
+
+		a := sure(w.act(w.mia, social.NewAction{Action: social.ActApprove, Report: hold()}))
+		w.shows("a lottery 0", sure(w.Posts.Get(w.ctx, w.eve, a.Post)).Text, len(w.rows.Keys(schema.FamilyJob)))
+		sure(filter, w.RemoveFilter(w.ctx, w.mia, filter.ID))
+		w.post(w.bob, n.Text)
+	})
+}
+
+func TestAnAccountThatWaitsForApprovalIsHiddenUntilThen(t *testing.T) {
+	inWorld(t, func(w *world) {
+		sure(w.Configure(w.ctx, w.ada, social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.signUp("dan")
+		w.fails(social.NotFound)(w.Users.Get(w.ctx, "@dan"))
+		w.fails(social.Invalid)(w.act(w.mia, social.NewAction{Action: social.ActDismiss, Report: w.newest().ID}))
+		sure(w.act(w.mia, social.NewAction{Action: social.ActApprove, User: "@dan"}))
+		w.shows("dan []", sure(w.Users.Get(w.ctx, "@dan")).Username, w.queue(w.mia, social.ReportOpen))
+	})
+}
+
+func TestAccountsThatAnEarlierReleaseHidAreRecountedOnceAfterTheUpgrade(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, n := range []social.NewAction{{Action: social.ActSuspend, User: "@bob"}, {Action: social.ActSilence, User: "@eve"}, {Action: social.ActRestore, User: "@eve"}} {
+			sure(w.act(w.mia, n))
+		}
+		changed := map[string]int{}
+		w.rows.OnChange(func(keys []store.Key) {
+			if keys[0].Family == schema.FamilyReach {
+				changed[schema.First(keys[0])]++
+			}
+		})
+		waits := 3
+		for range 2 {
+			w.Recount(w.ctx, func() bool {
+				if waits--; waits >= 0 && len(changed) > 0 {
+					w.t.Error("it did not wait for the upgrade")
+				}
+				return waits > 0
+			})
+		}
+		w.shows("1 1 open", len(changed), changed[w.bob.User], sure(w.Settings(w.ctx)).SignUp)
+	})
+}

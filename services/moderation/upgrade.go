@@ -1,0 +1,72 @@
+package moderation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// recountRetry is the pause between attempts of Recount.
+const recountRetry = 5 * time.Second
+
+// Recount takes the accounts that an earlier release has silenced or suspended out of counts. It waits
+// until upgrading returns false, and returns when the work is done or ctx ends.
+func (s *Service) Recount(ctx context.Context, upgrading func() bool) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(recountRetry):
+		}
+		if !upgrading() && s.recount(ctx) == nil {
+			return
+		}
+	}
+}
+
+// recount has fan-out look again at each account in the log that is still silenced or suspended. A
+// setting without content records that it was done.
+func (s *Service) recount(ctx context.Context) error {
+	done := schema.Setting("recounted")
+	if _, err := s.Rows.Get(ctx, done); !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	seen := map[string]bool{}
+	for cut := (social.Cut{Limit: social.MaxPage}); ; {
+		page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), cut, func(a social.Action) bool {
+			return a.Action != social.ActSilence && a.Action != social.ActSuspend
+		})
+		if err == nil && coverage.Answered < coverage.Asked {
+			err = store.ErrUnavailable
+		}
+		for _, a := range page.Items {
+			if err == nil && !seen[a.User] {
+				seen[a.User], err = true, s.touch(ctx, a.User)
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("recount: %w", err)
+		}
+		if cut.Cursor = page.Next; page.Next == "" {
+			break
+		}
+	}
+	if len(seen) == 0 {
+		return nil // a new cluster stays empty
+	}
+	_, err := s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: done, Op: store.Put, Value: schema.Document(social.SettingsPatch{})}}})
+	return err
+}
+
+func (s *Service) touch(ctx context.Context, user string) error {
+	rows, err := s.Rows.GetMany(ctx, []store.Key{schema.User(user)})
+	if err == nil && schema.StandingOf(rows[0]) != "" {
+		_, err = s.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Reached(user, schema.ReachStanding)}})
+	}
+	return err
+}

@@ -1,0 +1,134 @@
+package moderation_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/services/jobs"
+	"grapevine/services/moderation"
+	"grapevine/services/moderation/policy"
+	"grapevine/services/platform/servicetest"
+	"grapevine/services/posts"
+	"grapevine/services/social"
+	"grapevine/services/users"
+)
+
+// world is a community with the admin ada, the moderator mia, and the members bob and eve.
+type world struct {
+	*moderation.Service
+	t                  *testing.T
+	ctx                context.Context
+	rows               *servicetest.Store
+	ada, mia, bob, eve social.Identity
+	ended              []string // accounts whose log-ins were ended
+	mixed              bool
+}
+
+var (
+	operator  = social.Identity{User: social.Operators}
+	firstPage = social.Cut{}
+)
+
+func inWorld(t *testing.T, test func(*world)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		rows := servicetest.New(nil)
+		w := &world{t: t, ctx: t.Context(), rows: rows}
+		rules := &policy.Service{Rows: rows, Current: rows.Current, Now: time.Now}
+		accounts := sure(users.New(users.Config{Rows: rows, Policy: rules, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
+		texts := sure(posts.New(posts.Config{Rows: rows, Users: accounts, Policy: rules}))
+		rows.OnChange(rules.Invalidate)
+		w.Service = &moderation.Service{
+			Rows: rows, Users: accounts, Posts: texts, Policy: rules, Jobs: jobs.New(jobs.Config{Rows: rows}), Now: time.Now,
+			Ended: func(_ context.Context, user string) { w.ended = append(w.ended, user) },
+			Mixed: func() bool { return w.mixed },
+		}
+		w.ada, w.mia, w.bob, w.eve = w.signUp("ada"), w.signUp("mia"), w.signUp("bob"), w.signUp("eve")
+		sure(w.SetRole(w.ctx, operator, "@ada", social.RoleAdmin))
+		tick()
+		sure(w.SetRole(w.ctx, operator, "@mia", social.RoleModerator))
+		test(w)
+	})
+}
+
+// tick lets time pass, so that ids are in the order in which things are done.
+func tick() { time.Sleep(time.Second) }
+
+// sure returns the result of a call that must succeed.
+func sure[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func (w *world) signUp(name string) social.Identity {
+	return social.Identity{User: sure(w.Users.Create(w.ctx, social.NewUser{Username: name, Password: "a long password"})).User.ID}
+}
+
+func (w *world) post(who social.Identity, text string) string {
+	return sure(w.Posts.Create(w.ctx, who, social.NewPost{Text: text})).ID
+}
+
+func (w *world) report(who social.Identity, n social.NewReport) social.Report {
+	tick()
+	return sure(w.Report(w.ctx, who, n))
+}
+
+// act gives an action a reason, and does it.
+func (w *world) act(who social.Identity, n social.NewAction) (social.Action, error) {
+	tick()
+	n.Reason = "the rules"
+	return w.Act(w.ctx, who, n)
+}
+
+// queue returns the reasons of the reports that who finds in a state, newest first. It reads them
+// one by one.
+func (w *world) queue(who social.Identity, state string) (reasons []string) {
+	w.t.Helper()
+	for cut := (social.Cut{Limit: 1}); ; {
+		page, _, err := w.Reports(w.ctx, who, state, cut)
+		if err != nil || cut.Cursor != "" && len(page.Items) == 0 {
+			w.t.Fatalf("a page has %d reports: %v", len(page.Items), err)
+		}
+		for _, r := range page.Items {
+			reasons = append(reasons, r.Reason)
+		}
+		if cut.Cursor = page.Next; page.Next == "" {
+			return reasons
+		}
+	}
+}
+
+// newest returns the newest open report.
+func (w *world) newest() social.Report {
+	page, _, err := w.Reports(w.ctx, operator, social.ReportOpen, firstPage)
+	return sure(page, err).Items[0]
+}
+
+func (w *world) log(who social.Identity) []social.Action {
+	page, _, err := w.Log(w.ctx, who, firstPage)
+	return sure(page, err).Items
+}
+
+// fails returns a check that the results of a call end in an error of a kind.
+func (w *world) fails(kind social.Kind) func(results ...any) {
+	return func(results ...any) {
+		w.t.Helper()
+		if err, _ := results[len(results)-1].(error); err == nil || social.KindOf(err) != kind {
+			w.t.Errorf("got %v, want an error of kind %d", err, kind)
+		}
+	}
+}
+
+// shows compares values with what they should look like.
+func (w *world) shows(want string, got ...any) {
+	w.t.Helper()
+	if is := strings.TrimSpace(fmt.Sprintln(got...)); is != want {
+		w.t.Errorf("got %q, want %q", is, want)
+	}
+}
