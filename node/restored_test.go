@@ -160,7 +160,7 @@ func (w *world) answers() []heard {
 	for _, viewer := range []string{visitor, "ada", "eve", "follower", "mentioned", "muter"} {
 		v := &viewing{world: w, viewer: viewer, wrong: map[string]string{}}
 		for _, op := range w.operations() {
-			if r := rules[op.ID]; op.changes() != "" || r.skip != "" || r.figures || strings.HasPrefix(op.path, "/v1/cluster/") {
+			if r := rules[op.ID]; op.changes() != "" || r.figures || strings.HasPrefix(op.path, "/v1/cluster/") {
 				continue
 			}
 			for _, q := range v.requests(op) {

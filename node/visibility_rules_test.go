@@ -11,7 +11,7 @@ import (
 // rule says what is asked of an operation. The replies are compared with the rules of
 // services/DESIGN.md. Every operation of the OpenAPI document needs one.
 type rule struct {
-	// id names what {id} stands for: posts, or those hidden from the viewer; the lists or
+	// id names what {id} stands for: posts, or those hidden from the viewer; the lists, jobs or
 	// webhooks of all people, or of others than the viewer; or one thing.
 	id string
 	// user names whom {user} stands for: everybody, others than the viewer, or one person.
@@ -21,13 +21,14 @@ type rule struct {
 	// figures marks sums over all accounts, which also differ between worlds in which the
 	// same happened. They name nothing that the viewer may not see.
 	figures bool
-	skip    string // why nothing is asked
+	// ends marks an operation that ends the viewer's log-in. It is asked last.
+	ends bool
 }
 
-const others = "others"
-
-// ownJobs is why nothing is asked about jobs.
-const ownJobs = "the rows of jobs are sought under the account of the token alone"
+const (
+	others = "others"
+	aLease = `{"lease":"a-guess"}`
+)
 
 var (
 	filters  = []string{"", "?replies=false", "?replies=true", "?author=@ada", "?tag=grape", "?since=2000-01-01T01:00:55Z", "?until=2000-01-01T01:00:55Z"}
@@ -49,15 +50,18 @@ var rules = map[string]rule{
 
 	"home-timeline": {queries: filters}, "mentions-timeline": {queries: filters}, "public-timeline": {queries: filters}, "tag-timeline": {queries: filters},
 	"list-timeline": {id: "lists", queries: filters[:3]}, "list-user-posts": {queries: filters[:3]},
-	"search": {queries: searches}, "list-trending-tags": {}, "stream": {skip: "its events are compared as they come"},
-	"changes": {skip: "it is for operators, who see everything in backups, too"}, "acknowledge-changes": {skip: "the reply is empty"},
+	"search": {queries: searches}, "list-trending-tags": {},
 
-	"list-users": {queries: []string{"", "?ids=@ada,@eve,@deleted,@nobody"}}, "get-user": {},
+	// What a stream and the public feed tell is compared by listens and followsPublicly.
+	"stream":  {queries: []string{"?channels=channel:"}},
+	"changes": {queries: []string{"?after=beginning&until=now"}}, "acknowledge-changes": {body: `{"cursor":"beginning"}`},
+
+	"list-users": {queries: []string{"", "?ids=@ada,@eve,@deleted,@banned,@nobody"}}, "get-user": {},
 	"update-user": {user: others, body: `{"bio":"x"}`}, "delete-user": {user: others}, "dismiss-notice": {user: others, id: "list-ada"},
 	"sign-up":             {body: `{"username":"ada","password":"a long password"}`},
 	"log-in":              {body: `{"username":"ada","password":"a wrong password"}`},
-	"get-current-session": {}, "list-sessions": {}, "end-session": {id: "list-ada"}, "renew-session": {skip: "it gives the viewer another token"},
-	"log-out": {skip: "the reply is empty"}, "log-out-everywhere": {skip: "the reply is empty"},
+	"get-current-session": {}, "list-sessions": {}, "end-session": {id: "list-ada"}, "renew-session": {},
+	"log-out": {ends: true}, "log-out-everywhere": {ends: true},
 	"set-password": {user: others, body: `{"current_password":"a long password","new_password":"a long password"}`},
 	"export-user":  {}, "import-user": {user: others, body: "{}"}, "bulk": {body: "{}"},
 	"start-export": {user: others}, "load-export": {id: "list-ada"}, "start-import": {user: others, body: "{}"},
@@ -76,12 +80,12 @@ var rules = map[string]rule{
 	"list-follow-requests": {}, "approve-follower": {user: others}, "decline-follower": {user: others}, "remove-follower": {user: others},
 	"list-channels": {}, "create-channel": {body: `{"title":" "}`}, "delete-channel": {}, "list-channel-members": {}, "add-channel-member": {user: "ada"}, "remove-channel-member": {user: "ada"},
 
-	"get-security": {}, "set-email": {skip: "it is limited to a few requests, for the account of the token alone"}, "confirm-email": {},
-	"ask-for-reset": {skip: "the reply is sent before anything is read"}, "reset-password": {body: `{"new_password":"a long password"}`},
+	"get-security": {}, "set-email": {user: "deleted", body: `{"email":"a@example.org","password":"a long password"}`}, "confirm-email": {},
+	"ask-for-reset": {body: `{"username":"{me}"}`}, "reset-password": {body: `{"new_password":"a long password"}`},
 	"enrol-two-factor": {user: others, body: `{"password":"x"}`}, "enable-two-factor": {user: others, body: `{"code":"1"}`}, "disable-two-factor": {user: others, body: `{"password":"x"}`},
 
 	"report": {id: "hidden", body: `{"post":"{id}","reason":"spam"}`}, "appeal": {id: "list-ada", body: `{"action":"{id}","text":"x"}`},
-	"moderate": {id: "hidden", body: `{"post":"{id}","action":"remove","reason":"spam"}`}, "list-reports": {}, "list-actions": {}, "inspect-user": {},
+	"moderate": {id: "hidden", body: `{"post":"{id}","action":"remove","reason":"spam"}`}, "list-reports": {}, "list-actions": {}, "inspect-user": {}, "inspect-posts": {},
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 
@@ -99,13 +103,16 @@ var rules = map[string]rule{
 	"update-webhook": {id: "others' webhooks", body: `{"description":"mine"}`}, "delete-webhook": {id: "others' webhooks"},
 	"redeliver": {id: "others' webhooks"}, "rotate-webhook-secret": {id: "others' webhooks"}, "test-webhook": {id: "others' webhooks"},
 
-	"list-queues": {skip: ownJobs}, "delete-queue": {skip: ownJobs}, "list-jobs": {skip: ownJobs}, "add-job": {skip: ownJobs}, "lease-jobs": {skip: ownJobs}, "get-job": {skip: ownJobs}, "delete-job": {skip: ownJobs},
-	"retry-job": {skip: ownJobs}, "complete-job": {skip: ownJobs}, "fail-job": {skip: ownJobs}, "extend-job": {skip: ownJobs}, "list-schedules": {skip: ownJobs}, "set-schedule": {skip: ownJobs}, "delete-schedule": {skip: ownJobs},
-	"add-jobs": {skip: ownJobs}, "snooze-job": {skip: ownJobs}, "pause-queue": {skip: ownJobs}, "resume-queue": {skip: ownJobs}, "retry-dead-jobs": {skip: ownJobs},
-	"create-worker-token": {skip: ownJobs}, "list-worker-tokens": {skip: ownJobs}, "revoke-worker-token": {skip: ownJobs},
+	"list-queues": {}, "delete-queue": {}, "list-jobs": {}, "add-job": {body: `{"payload":1,"run_at":"2000-06-01T00:00:00Z"}`}, "lease-jobs": {body: "{}"},
+	"get-job": {id: "jobs"}, "delete-job": {id: "others' jobs"}, "retry-job": {id: "others' jobs"},
+	"complete-job": {id: "others' jobs", body: aLease}, "fail-job": {id: "others' jobs", body: aLease}, "extend-job": {id: "others' jobs", body: aLease},
+	"list-schedules": {}, "set-schedule": {body: `{"cron":"0 0 1 6 *","payload":1}`}, "delete-schedule": {},
+	"add-jobs": {body: `{"jobs":[{"payload":1,"run_at":"2000-06-01T00:00:00Z"}]}`}, "snooze-job": {id: "others' jobs", body: `{"lease":"a-guess","seconds":5}`},
+	"pause-queue": {}, "resume-queue": {}, "retry-dead-jobs": {},
+	"list-worker-tokens": {}, "create-worker-token": {body: "{}"}, "revoke-worker-token": {id: "others' tokens"},
 
 	"docs": {}, "openapi.json": {}, "healthz": {figures: true}, "readyz": {figures: true}, "metrics": {figures: true},
-	"explain": {id: "posts", queries: []string{"", ":{other}"}}, "locate": {queries: []string{"?key=grape"}}, "plan": {queries: []string{"?add=100"}, figures: true},
+	"explain": {id: "posts and accounts", queries: []string{"", ":{other}"}}, "locate": {queries: []string{"?key=grape"}}, "plan": {queries: []string{"?add=100"}, figures: true},
 	"get-health": {figures: true}, "get-load": {figures: true}, "list-members": {figures: true}, "list-partitions": {queries: []string{"", "?digest=true"}}, "get-ring": {figures: true},
 	"get-status": {figures: true}, "get-links": {}, "get-overview": {}, "get-history": {}, "list-events": {}, "get-insights": {}, "export-partition": {}, "repair": {}, "backup": {}, "restore": {body: "x"}, "leave": {}, "forget": {},
 }
@@ -128,7 +135,11 @@ func (v *viewing) requests(op *apiOperation) []request {
 	for i, query := range queries {
 		all = append(all, request{op.path + query, r.body, list && i < 2})
 	}
-	ids := v.things(r.id)
+	kind, withAccounts := strings.CutSuffix(r.id, " and accounts")
+	ids := v.things(kind)
+	if withAccounts {
+		ids = append(ids, "@ada", "@"+banned, v.who[banned].ID)
+	}
 	if r.id == "conversations" {
 		ids = v.conversations()[:1] // their ids have one time, and would be taken for one another
 	}
@@ -136,8 +147,9 @@ func (v *viewing) requests(op *apiOperation) []request {
 		name   string
 		values []string
 	}{
-		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID}}, {"tag", []string{"grape", "hush", "late"}},
+		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", []string{"grape", "hush", "late"}},
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"node", []string{"node-a"}},
+		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}
@@ -161,10 +173,23 @@ func fill(all []request, parameter string, values []string) []request {
 
 func (v *viewing) persons(which string) []string {
 	var names []string
-	for _, who := range people {
+	for _, who := range append([]string{banned}, people...) {
 		if which == "" || which == who || which == others && who != v.viewer {
 			names = append(names, "@"+who)
 		}
+	}
+	return names
+}
+
+// queues returns the names of queues. An operation that changes one names only those of others.
+func (v *viewing) queues(op *apiOperation) (names []string) {
+	for _, who := range employers {
+		if who != v.viewer || op.changes() == "" {
+			names = append(names, "of-"+who)
+		}
+	}
+	if op.changes() == "" {
+		names = append(names, social.PostsQueue)
 	}
 	return names
 }

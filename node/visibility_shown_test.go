@@ -31,16 +31,19 @@ var shownLists = []shown{
 		return (n.by == v.viewer || slices.Contains(follows[v.viewer], n.by)) && !v.mutes(n)
 	}},
 	{path: "/v1/timelines/mentions", accounts: true, contains: func(v *viewing, n *note) bool {
-		return n.by != v.viewer && strings.Contains(n.text, "@"+v.viewer) && !v.mutes(n)
+		return n.by != v.viewer && n.calls(v.viewer) && !v.mutes(n)
 	}},
 	{path: "/v1/timelines/lists/{list}", accounts: true, contains: func(v *viewing, n *note) bool {
 		return slices.Contains(onLists, n.by) && n.by != v.viewer && !v.mutes(n)
 	}},
 	{path: "/v1/notifications", accounts: true, contains: func(v *viewing, n *note) bool {
 		answers := n.replyTo != "" && v.note(n.replyTo).by == v.viewer && !v.note(n.replyTo).deleted
-		return n.by != v.viewer && (answers || strings.Contains(n.text, "@"+v.viewer)) && !v.mutes(n)
+		return n.by != v.viewer && (answers || n.calls(v.viewer)) && !v.mutes(n)
 	}},
 }
+
+// calls reports whether a post is among somebody's mentions, if they may see it.
+func (n *note) calls(who string) bool { return n.named || strings.Contains(n.text, "@"+who) }
 
 func (n *note) public() bool { return n.to == social.Public && n.repostOf == "" }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -53,6 +54,25 @@ func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 	})
 }
 
+// TestEveryOperationHasARule keeps a new route from escaping TestNobodyLearnsWhatTheyMayNotSee.
+func TestEveryOperationHasARule(t *testing.T) {
+	t.Parallel()
+	var doc apiDocument
+	if err := json.Unmarshal(sure(os.ReadFile("httpapi/openapi.json")), &doc); err != nil {
+		t.Fatal(err)
+	}
+	unused := maps.Clone(rules)
+	for _, op := range doc.operations() {
+		if _, known := rules[op.ID]; !known {
+			t.Errorf("%s has no rule: add it to rules, and to services/DESIGN.md who may see what of it", op.ID)
+		}
+		delete(unused, op.ID)
+	}
+	for id := range unused {
+		t.Errorf("there is a rule for %s, and no such operation", id)
+	}
+}
+
 // compare returns, by operation, what was heard in one of two worlds alone.
 func compare(with, without []heard) map[string]string {
 	of := map[string]heard{}
@@ -77,8 +97,12 @@ func compare(with, without []heard) map[string]string {
 
 // live makes everything happen.
 func (w *world) live() {
+	w.public = w.publicFollower()
+	w.public.read(0, 0)
 	w.relate()
+	w.ban()
 	w.keep()
+	w.employ()
 	for _, viewer := range viewers {
 		if viewer != "deleted" {
 			w.act(among(viewer), func() { w.streams[viewer] = w.listen(0, w.who[viewer], channelsOf(viewer), "") })
@@ -101,34 +125,43 @@ func channelsOf(viewer string) string {
 func (w *world) look(viewer string) *viewing {
 	w.t.Helper()
 	v := &viewing{world: w, viewer: viewer, wrong: map[string]string{}}
-	turn := begin.Add(2*time.Minute + time.Duration(slices.Index(viewers, viewer))*20*time.Second) // in every world
+	turn := begin.Add(3*time.Minute + time.Duration(slices.Index(viewers, viewer))*20*time.Second) // in every world
 	time.Sleep(time.Until(turn))
 	if l := w.streams[viewer]; l != nil {
 		v.listens(l)
+	}
+	if viewer == visitor {
+		v.followsPublicly()
 	}
 	time.Sleep(time.Until(turn.Add(10 * time.Second)))
 	if w.viewer == "" && viewer != "deleted" && viewer != operator {
 		v.finds()
 	}
 	operations := w.operations()
-	slices.SortStableFunc(operations, func(a, b *apiOperation) int { return strings.Compare(a.changes(), b.changes()) })
+	slices.SortStableFunc(operations, func(a, b *apiOperation) int { return strings.Compare(a.turn(), b.turn()) })
 	for _, op := range operations {
-		r, known := rules[op.ID]
-		if !known {
-			v.report(op.ID, "has no rule: add it to rules, and to services/DESIGN.md who may see what of it")
-		}
-		if r.skip != "" || !known || viewer == operator && op.changes() != "" { // he could stop the node
+		if viewer == operator && op.changes() != "" { // he could stop the node
 			continue
 		}
-		for _, q := range v.requests(op) {
+		requests := v.requests(op)
+		if len(requests) == 0 || strings.Contains(requests[0].path, "{") {
+			v.report(op.ID, "its rule gives no value to a parameter of %s", op.path)
+		}
+		for _, q := range requests {
 			v.ask(op, q.path, q)
 			if q.paged {
 				v.leaf(op, q.path)
 			}
 		}
+		if who := w.who[viewer]; who != nil && rules[op.ID].ends {
+			who.Session.Token = w.spare[viewer]
+		}
 	}
 	return v
 }
+
+// turn orders the operations: those that change nothing come first, and those that end a log-in last.
+func (op *apiOperation) turn() string { return fmt.Sprint(rules[op.ID].ends, op.changes()) }
 
 // changes returns "" for an operation that changes nothing.
 func (op *apiOperation) changes() string { return strings.TrimPrefix(op.method, "GET") }

@@ -165,6 +165,25 @@ func (v *viewing) listens(l *listener) {
 	v.events("events, resumed", l)
 }
 
+// followsPublicly keeps what the public change feed has told two readers: one that returns after
+// everything has happened, and one that begins then.
+func (v *viewing) followsPublicly() {
+	for question, f := range map[string]*follower{"the feed, resumed": v.public, "the feed from the beginning": v.publicFollower()} {
+		f.read(0, 0)
+		var objects []string
+		for name, object := range f.objects {
+			objects = append(objects, v.nameless(name+" "+object))
+		}
+		slices.Sort(objects)
+		v.hear("changes", question, strings.Join(objects, "\n"))
+		for _, n := range v.notes {
+			if n.to != social.Public && strings.Contains(f.lines, v.ids[n.name]) {
+				v.report("changes", "%s tells of %s", question, n.name)
+			}
+		}
+	}
+}
+
 // events keeps the items of a stream by channel, and ends it. Counts are left out: they
 // are those of the moment.
 func (v *viewing) events(question string, l *listener) {

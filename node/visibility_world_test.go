@@ -21,6 +21,9 @@ var people = []string{
 	"deleted",
 }
 
+// banned is suspended. In the world of each viewer, it never signed up.
+const banned = "banned"
+
 // Two viewers are no accounts.
 const (
 	visitor  = "visitor"  // without a token
@@ -47,6 +50,7 @@ type note struct {
 	to       social.Visibility
 	text     string
 	mentions []string
+	named    bool   // the readers are in to, and are the mentions; else the text names them
 	replyTo  string // the name of a post
 	repostOf string
 	deleted  bool
@@ -78,6 +82,8 @@ type world struct {
 	owners  map[string]string    // of the same
 	made    []string             // their names, in order
 	streams map[string]*listener // by viewer
+	spare   map[string]string    // the token of a second log-in, by viewer
+	public  *follower            // of the change feed, since before the first post
 	begun   time.Time
 	acts    int
 }
@@ -91,8 +97,17 @@ const pause = 500 * time.Millisecond
 func newWorld(s *simulation, viewer string) *world {
 	w := &world{simulation: s, viewer: viewer, who: map[string]*account{}, ids: map[string]string{}, owners: map[string]string{}, streams: map[string]*listener{}, begun: begin}
 	time.Sleep(time.Until(begin))
+	w.spare = map[string]string{}
 	for _, name := range people {
 		w.act(nil, func() { w.who[name] = w.signUp(0, name) })
+		w.act(nil, func() {
+			var session social.Session
+			w.expect(http.StatusCreated, 0, nil, "POST", "/v1/sessions", map[string]string{"username": name, "password": townPassword}, &session)
+			w.spare[name] = session.Token
+		})
+	}
+	if w.act(among(), func() { w.who[banned] = w.signUp(0, banned) }); viewer != "" {
+		w.who[banned] = &account{ID: social.NewID(1, time.Now())}
 	}
 	return w
 }
@@ -127,7 +142,7 @@ func (w *world) secret(n *note, viewer string) bool {
 	if n.repostOf != "" && w.secret(w.note(n.repostOf), viewer) {
 		return true
 	}
-	return n.to != social.Public && !n.open(viewer)
+	return n.by == banned || n.to != social.Public && !n.open(viewer)
 }
 
 func (w *world) knows(n *note) func(string) bool {
@@ -177,13 +192,16 @@ func (w *world) write(n note) {
 	w.t.Helper()
 	n.text += " " + markOf(n.name) + " https://example.org/" + markOf(n.name)
 	for _, name := range people {
-		if strings.Contains(n.text, "@"+name) {
+		if !n.named && strings.Contains(n.text, "@"+name) {
 			n.mentions = append(n.mentions, name)
 		}
 	}
 	w.notes = append(w.notes, &n)
 	w.make(n.name, n.by, w.knows(&n), func() string {
 		body := map[string]any{"text": n.text, "visibility": n.to}
+		if n.named {
+			body["to"] = strings.Fields("@" + strings.Join(n.mentions, " @"))
+		}
 		if n.replyTo != "" && (w.viewer == "" || !w.secret(w.note(n.replyTo), w.viewer)) {
 			body["reply_to"] = w.ids[n.replyTo]
 		}
@@ -231,6 +249,7 @@ func (w *world) relate() {
 	w.write(note{name: "old-followers", by: "ada", to: social.Followers, text: "a common thing @former #grape #hush"})
 	w.write(note{name: "old-direct", by: "ada", to: social.Direct, text: "a common thing @blocked @mentioned #hush"})
 	w.write(note{name: "gone-account", by: "deleted", to: social.Public, text: "a common thing @ada #grape"})
+	w.write(note{name: "gone-account-direct", by: "deleted", to: social.Direct, text: "a common whisper @ada"})
 	w.does(nil, "former", "DELETE", "/v1/users/@former/following/@ada", nil)
 	w.does(nil, "blocker", "DELETE", "/v1/users/@blocker/following/@ada", nil)
 	for _, who := range people {
@@ -248,8 +267,42 @@ func (w *world) relate() {
 	w.does(nil, "friend", "POST", "/v1/users/@friend/friends", map[string]string{"friend": "@ada"})
 	w.does(nil, "ada", "POST", "/v1/users/@ada/friends", map[string]string{"friend": "@friend"})
 	w.does(among("ada", "stranger"), "stranger", "POST", "/v1/users/@stranger/friends", map[string]string{"friend": "@ada"})
-	w.note("gone-account").deleted = true
+	w.note("gone-account").deleted, w.note("gone-account-direct").deleted = true, true
 	w.does(nil, "deleted", "DELETE", "/v1/users/@deleted", nil)
+}
+
+// ban has an account do all that is counted, and the operator suspend it.
+func (w *world) ban() {
+	nobody := among()
+	for _, who := range []string{"ada", "eve"} {
+		w.does(nobody, banned, "PUT", "/v1/users/me/following/@"+who, nil)
+		w.does(nobody, who, "PUT", "/v1/users/me/following/@"+banned, nil)
+	}
+	w.does(nobody, banned, "PUT", "/v1/posts/"+w.ids["old-public"]+"/like", nil)
+	w.repost("banned-reposts", banned, "old-public")
+	w.write(note{name: "banned-answer", by: banned, to: social.Public, replyTo: "old-public", text: "a common insult @eve #grape"})
+	w.note("banned-reposts").deleted, w.note("banned-answer").deleted = true, true
+	w.act(nobody, func() {
+		w.expect(http.StatusCreated, 0, theOperator(), "POST", "/v1/moderation/actions", social.NewAction{Action: social.ActSuspend, User: "@" + banned, Reason: "insults"}, nil)
+	})
+}
+
+// employers have a queue with a job, a schedule and a worker token, and a scheduled post.
+var employers = []string{"ada", "eve"}
+
+func (w *world) employ() {
+	for _, who := range employers {
+		w.make("job-"+who, who, among(who), func() string {
+			return w.create(who, "/v1/queues/of-"+who+"/jobs", map[string]string{"payload": "a job of " + who})
+		})
+		w.does(among(who), who, "PUT", "/v1/queues/of-"+who+"/schedules/yearly", map[string]string{"cron": "0 0 1 6 *", "payload": "a plan of " + who})
+		w.make("token-"+who, who, among(who), func() string { return w.create(who, "/v1/queues/of-"+who+"/tokens", struct{}{}) })
+		w.make("job-post-"+who, who, among(who), func() string {
+			var job social.Job
+			w.expect(http.StatusAccepted, 0, w.who[who], "POST", "/v1/posts", map[string]any{"text": "not yet, @stranger", "publish_at": begin.AddDate(0, 1, 0)}, &job)
+			return job.ID
+		})
+	}
 }
 
 // onLists are the members of everybody's list, as far as a block or their being the owner
@@ -291,6 +344,7 @@ func (w *world) talk() {
 		w.write(note{name: author + "-followers", by: author, to: social.Followers, text: "a common secret plan is zanzibar, " + author + " tells @stranger @ada @blocked #grape #hush"})
 		w.write(note{name: author + "-direct", by: author, to: social.Direct, text: "a common word for @mentioned and @follower #grape #hush"})
 	}
+	w.write(note{name: "named-direct", by: "ada", to: social.Direct, named: true, mentions: []string{"friend"}, text: "a common suspicion of @follower and @banned"})
 	w.write(note{name: "gone-public", by: "ada", to: social.Public, text: "a common thing that ends @stranger"})
 	w.write(note{name: "gone-followers", by: "ada", to: social.Followers, text: "a common secret that ends @stranger @follower"})
 	w.write(note{name: "gone-direct", by: "ada", to: social.Direct, text: "a common whisper that ends @mentioned"})
