@@ -245,7 +245,7 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 		if name == broken {
 			m.value = value
 		}
-		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 {
+		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && name != "to" { // to is valid with one visibility only
 			all = append(all, m)
 		}
 	}
