@@ -54,7 +54,7 @@ func (s *Service) limitGuesses(ctx context.Context, name string, check func() (b
 		*ratelimit.Limiter
 		key string
 	}{{s.limits.pair, name + " " + client}, {s.limits.client, client}, {s.limits.account, name}} {
-		if err = bucket.Take(s.now(), bucket.key); err != nil {
+		if err = bucket.Take(time.Now(), bucket.key); err != nil {
 			return false, err
 		}
 		defer func() {
@@ -88,10 +88,10 @@ func (l *limits) awaitTurn(ctx context.Context, name string) (done func(), _ err
 
 // limitMail counts a request for e-mail, whether or not any will be sent.
 func (s *Service) limitMail(ctx context.Context, about string) error {
-	if err := s.limits.senders.Take(s.now(), ratelimit.Client(ctx)); err != nil {
+	if err := s.limits.senders.Take(time.Now(), ratelimit.Client(ctx)); err != nil {
 		return err
 	}
-	return s.limits.recipients.Take(s.now(), about)
+	return s.limits.recipients.Take(time.Now(), about)
 }
 
 // A second-factor code has only six digits, so attempts are counted for the whole cluster.

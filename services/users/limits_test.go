@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pquerna/otp/totp"
@@ -81,6 +82,10 @@ func TestEveryCheckOfAPasswordLimitsParallelGuesses(t *testing.T) {
 
 func TestOnlyWrongPasswordsCountByAccountAndClient(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testOnlyWrongPasswordsCount)
+}
+
+func testOnlyWrongPasswordsCount(t *testing.T) {
 	f := newFixture(t)
 	f.signUp(t, "ann")
 	f.signUp(t, "bob")
@@ -97,7 +102,7 @@ func TestOnlyWrongPasswordsCountByAccountAndClient(t *testing.T) {
 	if err := errors.Join(f.logInFrom("a", "bob", "correct horse", ""), f.logInFrom("b", "ann", "correct horse", "")); err != nil {
 		t.Errorf("another account, or another client: %v", err)
 	}
-	f.clock.pass(30 * time.Second)
+	time.Sleep(30 * time.Second)
 	if n := admitted(5, func(int) error { return f.logInFrom("a", "ann", "wrong horse", "") }); n != 1 {
 		t.Errorf("%d guesses after the wait, want 1", n)
 	}

@@ -34,9 +34,10 @@ type Limiter struct {
 	interval time.Duration // to regain one token
 	window   time.Duration // to fill an empty bucket
 	seeds    [2]maphash.Seed
+	epoch    time.Time // long ago, and with a monotonic reading: setting the clock back locks nobody out
 
 	mu    sync.Mutex
-	cells [2][1 << 13]int64 // Unix nanoseconds
+	cells [2][1 << 13]int64 // nanoseconds since epoch
 }
 
 // New returns a limiter whose buckets hold burst tokens and regain one per interval. Its errors
@@ -44,7 +45,7 @@ type Limiter struct {
 func New(burst int, interval time.Duration, reason string) *Limiter {
 	return &Limiter{
 		reason: reason, interval: interval, window: time.Duration(burst) * interval,
-		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()},
+		seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, epoch: time.Now().Add(-20 * 365 * 24 * time.Hour),
 	}
 }
 
@@ -68,7 +69,7 @@ func (l *Limiter) Take(now time.Time, key string) error {
 		return nil
 	}
 	a, b := l.cellsOf(key)
-	at := now.UnixNano()
+	at := int64(now.Sub(l.epoch))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if wait := time.Duration(min(*a, *b)-at) + l.interval - l.window; wait > 0 {
@@ -105,6 +106,6 @@ func (l *Limiter) Quota(now time.Time, key string) Quota {
 	a, b := l.cellsOf(key)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	left := l.window - min(max(time.Duration(min(*a, *b)-now.UnixNano()), 0), l.window)
+	left := l.window - min(max(time.Duration(min(*a, *b))-now.Sub(l.epoch), 0), l.window)
 	return Quota{Limit: int(l.window / l.interval), Window: l.window, Remaining: int(left / l.interval), Next: l.interval - left%l.interval}
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+var start = time.Now()
 
 func TestParallelCallersGetNoMoreThanTheBurst(t *testing.T) {
 	l := New(10, time.Minute, "too many")
