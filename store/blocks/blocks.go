@@ -53,6 +53,8 @@ type Store struct {
 	missing atomic.Int64 // see Missing
 	behind  atomic.Bool  // a block could not be fetched when its use became known
 
+	unreadable unreadable
+
 	mu     sync.Mutex
 	leave  *ring.Ring // the placement after this node has left, if it is to
 	wanted look
@@ -116,30 +118,24 @@ func (s *Store) keep(id store.BlockID, data []byte) error {
 	}
 	had := s.cfg.Disk.Has(id)
 	err := s.cfg.Disk.Put(id, data, s.reserve.Load())
-	if err == nil && !had {
+	if err != nil {
+		return err
+	}
+	s.unreadable.remove(id)
+	if !had {
 		s.metrics.count(id, 1, int64(len(data)))
 	}
-	return err
+	return nil
 }
 
 // drop removes a block from this node's disk.
 func (s *Store) drop(h Held) error {
 	err := s.cfg.Disk.Remove(h.ID)
 	if err == nil {
+		s.unreadable.remove(h.ID)
 		s.metrics.count(h.ID, -1, -h.Bytes)
 	}
 	return err
-}
-
-// here returns a block from this node's disk.
-func (s *Store) here(id store.BlockID) ([]byte, error) {
-	data, err := s.cfg.Disk.Get(id)
-	if isDamaged(err) {
-		s.metrics.damaged.Inc()
-		s.cfg.Log.Warn("a block was damaged on this disk; it is fetched from another node", "block", id)
-		s.kick()
-	}
-	return data, err
 }
 
 // callTime bounds one call. A node that takes longer counts as out of reach.

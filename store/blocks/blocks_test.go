@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -229,6 +231,70 @@ func TestADamagedBlockIsFetchedAgain(t *testing.T) {
 			if _, err := c.nodes[i].disk.Get(id); err != nil {
 				c.Error(err)
 			}
+		}
+	})
+}
+
+// badSector is a disk whose reads fail while failing is set. Writing a block clears it.
+type badSector struct {
+	blocks.Disk
+	failing atomic.Bool
+}
+
+func (b *badSector) Get(id store.BlockID) ([]byte, error) {
+	if b.failing.Load() {
+		return nil, syscall.EIO
+	}
+	return b.Disk.Get(id)
+}
+
+func (b *badSector) Put(id store.BlockID, data []byte, reserve uint64) error {
+	b.failing.Store(false)
+	return b.Disk.Put(id, data, reserve)
+}
+
+// withBadSector restarts the first node with such a disk.
+func (c *cluster) withBadSector() *badSector {
+	disk := &badSector{Disk: c.nodes[0].disk}
+	c.nodes[0].stop()
+	c.net.Crash("node-a")
+	c.nodes[0].disk = disk
+	c.start(0)
+	time.Sleep(time.Minute)
+	return disk
+}
+
+func TestTheOnlyCopyOfABlockIsUnavailableAndNotLostWhileReadsFail(t *testing.T) {
+	inCluster(t, 1, func(c *cluster) {
+		disk := c.withBadSector()
+		id := c.put(c.Context(), 0, 1)[0]
+		disk.failing.Store(true)
+		if _, err := c.nodes[0].Get(c.Context(), id); !errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrNotFound) {
+			c.Errorf("while reads fail: %v", err)
+		}
+		time.Sleep(time.Minute)
+		disk.failing.Store(false)
+		time.Sleep(time.Hour)
+		if missing := c.nodes[0].Missing(); missing != 0 {
+			c.Errorf("%d blocks count as missing", missing)
+		}
+		if _, err := c.nodes[0].Get(c.Context(), id); err != nil {
+			c.Errorf("afterwards: %v", err)
+		}
+	})
+}
+
+func TestABlockThatStaysUnreadableIsReplacedFromAnotherNode(t *testing.T) {
+	inCluster(t, 3, func(c *cluster) {
+		disk := c.withBadSector()
+		id := c.put(c.Context(), 0, 1)[0]
+		disk.failing.Store(true)
+		if _, err := c.nodes[0].Get(c.Context(), id); err != nil {
+			c.Error(err)
+		}
+		time.Sleep(time.Minute)
+		if _, err := disk.Get(id); err != nil {
+			c.Errorf("a minute later: %v", err)
 		}
 	})
 }

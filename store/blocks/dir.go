@@ -23,11 +23,14 @@ import (
 // as fast as the hash in the name would.
 const sumSize = 8
 
-// Dir is a Disk in a directory: the block abcd… is the file ab/abcd…, and what is being written
-// lies in new.
+// Dir is a Disk in a directory: the block abcd… is the file ab/abcd…. Blocks that are being written
+// are in new, and those with a wrong hash in damaged.
 type Dir struct {
-	path    string
-	buffers sync.Pool // of *[store.MaxBlock + sumSize]byte
+	path     string
+	readFull func(io.Reader, []byte) (int, error)
+	buffers  sync.Pool // of *[store.MaxBlock + sumSize]byte
+
+	renaming sync.Mutex // held while a file gets or loses the name of a block
 
 	mu    sync.Mutex
 	whole map[store.BlockID]time.Time // when blocks were last found to be undamaged
@@ -42,12 +45,14 @@ const (
 // OpenDir returns the Disk in a directory, which is created if missing. Only one may use it at
 // a time.
 func OpenDir(path string) (*Dir, error) {
-	d := &Dir{path: path, whole: map[store.BlockID]time.Time{}}
+	d := &Dir{path: path, readFull: io.ReadFull, whole: map[store.BlockID]time.Time{}}
 	if err := os.RemoveAll(d.unfinished()); err != nil {
 		return nil, fmt.Errorf("blocks: %w", err)
 	}
-	if err := os.MkdirAll(d.unfinished(), 0o700); err != nil {
-		return nil, fmt.Errorf("blocks: %w", err)
+	for _, dir := range []string{d.unfinished(), d.damaged()} {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return nil, fmt.Errorf("blocks: %w", err)
+		}
 	}
 	for first := range 256 {
 		if err := os.Mkdir(d.group(byte(first)), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -58,6 +63,7 @@ func OpenDir(path string) (*Dir, error) {
 }
 
 func (d *Dir) unfinished() string      { return filepath.Join(d.path, "new") }
+func (d *Dir) damaged() string         { return filepath.Join(d.path, "damaged") }
 func (d *Dir) group(first byte) string { return filepath.Join(d.path, fmt.Sprintf("%02x", first)) }
 
 func (d *Dir) file(id store.BlockID) string { return filepath.Join(d.group(id[0]), id.String()) }
@@ -82,7 +88,9 @@ func (d *Dir) Put(id store.BlockID, data []byte, reserve uint64) error {
 	// The name must not be there before the content.
 	err = errors.Join(err, f.Sync(), f.Close())
 	if err == nil {
+		d.renaming.Lock()
 		err = os.Rename(f.Name(), d.file(id))
+		d.renaming.Unlock()
 	}
 	if err != nil {
 		err = errors.Join(err, os.Remove(f.Name()))
@@ -91,7 +99,11 @@ func (d *Dir) Put(id store.BlockID, data []byte, reserve uint64) error {
 		}
 		return fmt.Errorf("blocks: %w", err)
 	}
-	return syncDir(d.group(id[0]))
+	if err := syncDir(d.group(id[0])); err != nil {
+		return err
+	}
+	_ = os.Remove(filepath.Join(d.damaged(), id.String())) // usually there is none
+	return nil
 }
 
 func syncDir(path string) error {
@@ -104,17 +116,37 @@ func syncDir(path string) error {
 
 // Get implements Disk.
 func (d *Dir) Get(id store.BlockID) ([]byte, error) {
-	data, err := d.read(d.file(id))
+	data, err := d.read(id)
+	if err == nil {
+		d.trust(id)
+		return data, nil
+	}
+	d.distrust(id)
 	switch {
+	case isDamaged(err):
+		return nil, err
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, store.ErrNotFound
-	case errors.Is(err, unix.EIO), errors.Is(err, errDamaged):
-		return nil, errors.Join(errDamaged, d.Remove(id))
-	case err != nil:
-		return nil, fmt.Errorf("blocks: %w", err)
 	}
-	d.trust(id)
-	return data, nil
+	return nil, fmt.Errorf("blocks: %w", err)
+}
+
+// quarantine moves the file of a block with a wrong hash out of the way, unless a good copy has
+// replaced it since it was opened. It returns an error that wraps errDamaged.
+func (d *Dir) quarantine(id store.BlockID, read fs.FileInfo) error {
+	d.renaming.Lock()
+	defer d.renaming.Unlock()
+	now, err := os.Stat(d.file(id))
+	if err == nil && os.SameFile(now, read) {
+		err = os.Rename(d.file(id), filepath.Join(d.damaged(), id.String()))
+	}
+	return errors.Join(errDamaged, err)
+}
+
+func (d *Dir) distrust(id store.BlockID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.whole, id)
 }
 
 func (d *Dir) trust(id store.BlockID) {
@@ -147,9 +179,9 @@ func (d *Dir) Open(id store.BlockID) (*os.File, int64) {
 	return f, info.Size() - sumSize
 }
 
-// read returns the content of a file.
-func (d *Dir) read(path string) ([]byte, error) {
-	f, err := os.Open(path)
+// read returns the content of a block, and quarantines one with a wrong hash.
+func (d *Dir) read(id store.BlockID) ([]byte, error) {
+	f, err := os.Open(d.file(id))
 	if err != nil {
 		return nil, err
 	}
@@ -160,15 +192,16 @@ func (d *Dir) read(path string) ([]byte, error) {
 	}
 	size := int(info.Size()) - sumSize
 	if size < 0 || size > store.MaxBlock {
-		return nil, errDamaged
+		return nil, d.quarantine(id, info)
 	}
 	b := d.buffer(size + sumSize)
-	if _, err := io.ReadFull(f, b); err != nil {
+	if _, err := d.readFull(f, b); err != nil {
 		return nil, err
 	}
-	if binary.BigEndian.Uint64(b[size:]) != xxh3.Hash(b[:size]) {
+	// If the checksums differ, it may be the stored checksum that is damaged.
+	if binary.BigEndian.Uint64(b[size:]) != xxh3.Hash(b[:size]) && store.BlockIDOf(b[:size]) != id {
 		d.Recycle(b)
-		return nil, errDamaged
+		return nil, d.quarantine(id, info)
 	}
 	return b[:size], nil
 }
@@ -203,9 +236,7 @@ func (d *Dir) Renew(id store.BlockID) error { return os.Chtimes(d.file(id), time
 
 // Remove implements Disk.
 func (d *Dir) Remove(id store.BlockID) error {
-	d.mu.Lock()
-	delete(d.whole, id)
-	d.mu.Unlock()
+	d.distrust(id)
 	if err := os.Remove(d.file(id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("blocks: %w", err)
 	}
@@ -224,11 +255,12 @@ func (d *Dir) List(first byte) ([]Held, error) {
 		if err != nil {
 			continue // not ours
 		}
-		info, err := e.Info()
-		if err != nil {
-			continue // removed meanwhile
+		switch info, err := e.Info(); {
+		case err == nil:
+			held = append(held, Held{id, info.Size() - sumSize, info.ModTime()})
+		case !errors.Is(err, fs.ErrNotExist): // it must still be handed over, and must not expire
+			held = append(held, Held{ID: id, Since: time.Now()})
 		}
-		held = append(held, Held{id, info.Size() - sumSize, info.ModTime()})
 	}
 	return held, nil
 }

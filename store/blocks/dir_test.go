@@ -65,19 +65,34 @@ func TestADirectoryKeepsBlocksAcrossRestarts(t *testing.T) {
 	}
 }
 
-func TestADirectoryGivesOutNoDamagedBlock(t *testing.T) {
+func TestADamagedBlockIsSetAsideUntilAGoodCopyArrives(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	disk := open(t, dir)
-	id := store.BlockIDOf([]byte("hello"))
-	if err := disk.Put(id, []byte("hello"), 0); err != nil {
+	dir, data := t.TempDir(), []byte("hello")
+	disk, id := open(t, dir), store.BlockIDOf(data)
+	file, aside := filepath.Join(dir, id.String()[:2], id.String()), filepath.Join(dir, "damaged", id.String())
+	for _, damage := range []string{"jello", "jello12345678"} {
+		if err := errors.Join(disk.Put(id, data, 0), os.WriteFile(file, []byte(damage), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := disk.Get(id); err == nil || disk.Has(id) {
+			t.Errorf("got %v, and the block is there: %v", err, disk.Has(id))
+		}
+		disk = open(t, dir)
+		if kept, err := os.ReadFile(aside); string(kept) != damage {
+			t.Errorf("after a restart, %q is kept, %v", kept, err)
+		}
+		if err := disk.Put(id, data, 0); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(aside); err == nil {
+			t.Error("the damaged copy outlasts a good one")
+		}
+	}
+	if err := os.WriteFile(file, []byte("hello12345678"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, id.String()[:2], id.String()), []byte("jello"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := disk.Get(id); err == nil || disk.Has(id) {
-		t.Errorf("got %v, and the block is there: %v", err, disk.Has(id))
+	if got, err := disk.Get(id); string(got) != "hello" {
+		t.Errorf("with the right hash and a wrong checksum: %q, %v", got, err)
 	}
 }
 

@@ -13,8 +13,9 @@ type Disk interface {
 	// not use data after it has returned. It returns store.ErrNoSpace when less than reserve
 	// bytes would be free.
 	Put(id store.BlockID, data []byte, reserve uint64) error
-	// Get returns the content of a block, store.ErrNotFound, or errDamaged if the block had other
-	// content; it is then removed.
+	// Get returns the content of a block, store.ErrNotFound, or errDamaged if its hash is wrong.
+	// A damaged block is set aside: it counts as absent, and its bytes are kept until Put brings a
+	// good copy. Any other error is a failed read, which changes nothing.
 	Get(id store.BlockID) ([]byte, error)
 	// Has reports whether there is a block with this name.
 	Has(id store.BlockID) bool

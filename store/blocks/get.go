@@ -13,7 +13,8 @@ import (
 
 // Get implements store.Blocks: from this node's disk or cache, else from the healthiest owner.
 func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
-	if data, err := s.here(id); err == nil {
+	data, local := s.here(id)
+	if local == nil {
 		return data, nil
 	}
 	if data, ok := s.cfg.Cache.Get(id); ok {
@@ -22,6 +23,9 @@ func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
 	data, err := s.fetch(ctx, id)
 	if err == nil {
 		s.cfg.Cache.Put(id, data)
+	}
+	if errors.Is(err, store.ErrNotFound) && !errors.Is(local, store.ErrNotFound) && !isDamaged(local) {
+		return nil, fmt.Errorf("block %s: %w: %w", id, store.ErrUnavailable, local) // the only copy is not lost
 	}
 	return data, err
 }

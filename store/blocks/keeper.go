@@ -220,7 +220,7 @@ func (w *walk) group(ctx context.Context, first byte) error {
 	copies.SetLimit(atOnce)
 	for _, id := range used {
 		_, has := find(held, id)
-		if !has && w.s.stores(w.ring, w.ring.PartitionOf(id.Slot())) {
+		if w.s.stores(w.ring, w.ring.PartitionOf(id.Slot())) && (!has || w.s.stillUnreadable(id)) {
 			copies.Go(func() error { return w.fetch(copying, id) })
 		}
 	}

@@ -42,7 +42,7 @@ func (m *Memory) Put(id store.BlockID, data []byte, _ uint64) error {
 	return nil
 }
 
-// Get implements Disk.
+// Get implements Disk, except that it drops the bytes of a damaged block.
 func (m *Memory) Get(id store.BlockID) ([]byte, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

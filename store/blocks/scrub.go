@@ -13,8 +13,8 @@ const (
 	scrubRest = 20
 )
 
-// Scrub reads all blocks, slowly and again and again, until ctx ends. Damaged ones are removed,
-// and Run gets them from other nodes.
+// Scrub reads all blocks, slowly and again and again, until ctx ends. Run replaces those that
+// are damaged or unreadable with copies from other nodes.
 func (s *Store) Scrub(ctx context.Context) {
 	for first := rand.N(256); ; first = 0 { // after a restart, another place may be the first
 		for ; first < 256; first++ {
@@ -24,7 +24,7 @@ func (s *Store) Scrub(ctx context.Context) {
 			}
 			for _, h := range held {
 				began := time.Now()
-				data, _ := s.here(h.ID) // tells of damage itself
+				data, _ := s.here(h.ID) // logs its errors
 				s.Recycle(data)
 				if !sleep(ctx, scrubRest*time.Since(began)) {
 					return

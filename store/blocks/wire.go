@@ -79,7 +79,8 @@ func (s *Store) answerHave(request []byte) ([]byte, error) {
 	have := make([]byte, 0, len(request)/size)
 	for id := range slices.Chunk(request, size) {
 		b := byte(0)
-		if s.cfg.Disk.Has(store.BlockID(id)) {
+		// The caller may remove its copy on this answer.
+		if s.cfg.Disk.Has(store.BlockID(id)) && !s.unreadable.has(store.BlockID(id)) {
 			b = 1
 		}
 		have = append(have, b)
@@ -114,5 +115,3 @@ func (s *Store) lacking(ctx context.Context, node p2p.NodeID, held []Held) (lack
 func (s *Store) others(r *ring.Ring, p store.Partition) []p2p.NodeID {
 	return slices.DeleteFunc(s.nodes(r, p), func(n p2p.NodeID) bool { return n == s.self })
 }
-
-func isDamaged(err error) bool { return errors.Is(err, errDamaged) }
