@@ -75,8 +75,8 @@ type DB struct {
 var _ store.Engine = (*DB)(nil)
 
 // Open opens the engine in a directory and recovers what was committed there. It fails if
-// another process uses the directory, if the directory is damaged, or, with
-// store.ErrNoSpace, if there is too little space for recovery; the error says what to do.
+// another process uses the directory; with ErrDamaged if the content of a file is wrong; with
+// store.ErrNoSpace if there is too little space for recovery; or with an error of the system.
 // ctx does not interrupt a recovery that has begun.
 func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err := ctx.Err(); err != nil {

@@ -3,7 +3,7 @@ package badgerdb
 import (
 	"errors"
 	"fmt"
-	"io/fs"
+	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
 )
@@ -19,7 +19,14 @@ var ErrDamaged = errors.New("the data directory is damaged")
 const remedy = "move it away and start again with --join and the gossip address of another node: " +
 	"the node comes back empty and copies its data from the others; one that has no others needs a backup (grapevine restore)"
 
-// harm returns the damage that was found, nil if there is none.
+// isDamage reports whether an error of reading or checking a file is about its content. An error of
+// the operating system, such as a lack of descriptors or a failed read, says nothing about that.
+func isDamage(err error) bool {
+	var system syscall.Errno
+	return err != nil && !errors.As(err, &system)
+}
+
+// harm returns why the engine refuses reads, nil if it does not.
 func (db *DB) harm() error {
 	select {
 	case <-db.damaged:
@@ -29,34 +36,28 @@ func (db *DB) harm() error {
 	}
 }
 
-// damage stops the engine after a file could not be read as it was written. It returns an
-// error that names the file, if it can be determined.
+// damage stops the engine after a table could not be read. It reads all tables again to tell damage
+// from a failed read, and returns an error that says which it was.
 func (db *DB) damage(cause error) error {
 	db.harmed.Do(func() {
-		if err := db.culprit(); err != nil {
-			cause = err
+		for _, t := range db.allTables() {
+			if err := db.verify(t); isDamage(err) {
+				db.refuseAll(fmt.Errorf("badgerdb: %s: %w; %s: %w", db.dir, ErrDamaged, remedy, err))
+				return
+			} else if err != nil {
+				cause = err
+			}
 		}
-		err := fmt.Errorf("badgerdb: %s: %w; %s: %w", db.dir, ErrDamaged, remedy, cause)
-		db.failed.Store(&err)
-		close(db.damaged)
-		db.halt()
-		db.log.Error("the data directory is damaged: the engine refuses everything", "dir", db.dir, "error", cause, "do", remedy)
+		db.refuseAll(fmt.Errorf("badgerdb: %s: a read failed, but no damage was found; check the disk and restart the node: %w", db.dir, cause))
 	})
 	return db.harm()
 }
 
-// culprit returns an error that names the damaged file, nil if none is found. It reads
-// the files directly, as Badger would hit the damage again. A missing table has been
-// compacted in the meantime.
-func (db *DB) culprit() error {
-	tables, err := readManifest(Config{Dir: db.dir, Log: db.log})
-	if err != nil {
-		return nil // the manifest may be being written
-	}
-	if err = verifyTables(db.dir, tables); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
+func (db *DB) refuseAll(err error) {
+	db.failed.Store(&err)
+	close(db.damaged)
+	db.halt()
+	db.log.Error("the engine refuses reads and writes", "error", err)
 }
 
 // recovered turns a panic during a read into damage. Badger panics over bytes that it

@@ -157,15 +157,17 @@ func tablesOf(t *testing.T, dir string) []string {
 	return tables
 }
 
-func TestAMissingManifestIsNotTakenForAnEmptyDirectory(t *testing.T) {
+func TestAMissingManifestIsNotTakenForAnEmptyDirectoryWhateverThePath(t *testing.T) {
 	t.Parallel()
-	dir := filled(t, 10, true)
-	if err := os.Remove(filepath.Join(dir, "MANIFEST")); err != nil {
-		t.Fatal(err)
-	}
-	_, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: dir, MinFreeBytes: 1})
-	if !errors.Is(err, badgerdb.ErrDamaged) || len(tablesOf(t, dir)) == 0 {
-		t.Errorf("got %v", err)
+	for _, name := range []string{"plain", "a[b", "[ab]", `*?\`} {
+		dir := filepath.Join(t.TempDir(), name)
+		if err := errors.Join(closeAfterWrite(t, open(t, dir)), os.Remove(filepath.Join(dir, "MANIFEST"))); err != nil {
+			t.Fatal(err)
+		}
+		_, err := badgerdb.Open(t.Context(), badgerdb.Config{Dir: dir, MinFreeBytes: 1})
+		if tables, _ := fs.Glob(os.DirFS(dir), "*.sst"); !errors.Is(err, badgerdb.ErrDamaged) || len(tables) == 0 {
+			t.Errorf("in %s: got %v, and %d tables are left", name, err, len(tables))
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"time"
 
@@ -116,6 +117,9 @@ func (j *journal) sync(from, to int) error {
 		j.direct = false
 		return j.sync(from, to)
 	}
+	if err == nil && runtime.GOOS == "darwin" {
+		err = j.file.Sync() // O_DSYNC does not flush the drive's cache there; Sync uses F_FULLFSYNC
+	}
 	return err
 }
 
@@ -134,6 +138,16 @@ func recordEnd(data []byte, at int) (end int, whole bool) {
 	}
 	end = at + recordHeader + int(binary.BigEndian.Uint32(data[at+4:]))
 	return end, end <= len(data) && crc32.Checksum(data[at+4:end], y.CastagnoliCrcTable) == binary.BigEndian.Uint32(data[at:])
+}
+
+// hasJournal reports whether dir has the journal of a version.
+func hasJournal(dir string, version uint64) (bool, error) {
+	data, err := os.ReadFile(filepath.Join(dir, journalName(version)))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	end, whole := recordEnd(data, 0)
+	return whole && end == journalStart && binary.BigEndian.Uint64(data[recordHeader:]) == version, err
 }
 
 // readJournals returns the buffers of the versions after one, oldest first.

@@ -19,13 +19,8 @@ const memTable = 8 << 20
 
 // openBadger opens Badger in managed mode: each buffer becomes a version.
 func openBadger(cfg Config) (*badger.DB, error) {
-	// If the directory is in use, skip the preflight: Badger reports the conflict.
-	if unlock, free := lock(cfg.Dir); free {
-		err := preflight(cfg)
-		unlock()
-		if err != nil {
-			return nil, explain(cfg.Dir, err)
-		}
+	if err := preflight(cfg.Dir, func(version uint64) (bool, error) { return hasJournal(cfg.Dir, version) }); err != nil {
+		return nil, explain(cfg.Dir, err)
 	}
 	logs, _ := fs.Glob(os.DirFS(cfg.Dir), "*.mem") // the pattern is valid
 	db, err := badger.OpenManaged(badgerOptions(cfg))
@@ -36,8 +31,8 @@ func openBadger(cfg Config) (*badger.DB, error) {
 			db, err = badger.OpenManaged(db.Opts())
 		}
 	}
-	if err != nil {
-		return nil, explain(cfg.Dir, err)
+	if err != nil { // the files have passed the preflight, so this is no damage
+		return nil, fmt.Errorf("badgerdb: open %s: %w", cfg.Dir, err)
 	}
 	return db, nil
 }
@@ -65,20 +60,15 @@ func badgerOptions(cfg Config) badger.Options {
 	return o
 }
 
-// explain adds to an error of opening what to do about it. Badger's errors wrap nothing,
-// so their text is matched.
+// explain adds what to do to an error of the preflight or of recovery.
 func explain(dir string, err error) error {
-	var what string
 	switch {
-	case strings.Contains(err.Error(), "Cannot acquire directory lock"):
-		what = "another process" + holder(dir) + " uses this data directory; " +
-			"stop it, or give this node a directory of its own"
-	case errors.Is(err, fs.ErrPermission), strings.Contains(err.Error(), "permission denied"):
-		what = "this user may not write the data directory; change its owner or mode"
-	default:
+	case errors.Is(err, errLocked):
+		return fmt.Errorf("badgerdb: open %s: another process%s uses this data directory; stop it, or give this node a directory of its own", dir, holder(dir))
+	case isDamage(err):
 		return fmt.Errorf("badgerdb: open %s: %w; %s: %w", dir, ErrDamaged, remedy, err)
 	}
-	return fmt.Errorf("badgerdb: open %s: %s: %w", dir, what, err)
+	return fmt.Errorf("badgerdb: open %s: %w", dir, err)
 }
 
 // holder returns " (pid N)" for the process that holds the directory's lock, or "" if it

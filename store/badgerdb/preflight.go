@@ -2,72 +2,108 @@ package badgerdb
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/dgraph-io/badger/v4"
-	"github.com/dgraph-io/badger/v4/options"
-	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
 	"golang.org/x/sys/unix"
 )
 
-// lock takes the lock that Badger holds on a directory in use. It returns false if the
-// lock is held already.
-func lock(dir string) (unlock func(), ok bool) {
-	d, err := os.Open(dir)
-	if err != nil {
-		return nil, false
-	}
-	if err := unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		_ = d.Close() // opened read-only
-		return nil, false
-	}
-	return func() { _ = d.Close() }, true // which unlocks
-}
+// errLocked is returned by preflight for a directory that is in use.
+var errLocked = errors.New("the directory is locked")
 
 // preflight looks for damage on which Badger would crash, or which it would take for the
-// remains of a crash and delete. Lost data must be copied from other nodes, so it must be
-// reported. No running engine may use the directory.
-func preflight(cfg Config) error {
-	tables, err := readManifest(cfg)
+// remains of a crash and delete. It repairs the remains of a crash that Badger would refuse.
+// journaled reports whether a version can be recovered without its table.
+func preflight(dir string, journaled func(version uint64) (bool, error)) error {
+	d, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
-	for _, check := range []struct {
-		pattern string
-		verify  func([]byte) error
-	}{{badger.KeyRegistryFileName, verifyRegistry}, {"*.vlog", verifyHeader}, {"*.mem", verifyLog}} {
-		names, err := filepath.Glob(filepath.Join(cfg.Dir, check.pattern))
-		if err != nil {
-			return err
-		}
-		slices.SortStableFunc(names, func(a, b string) int { return len(a) - len(b) }) // by number
-		for i, name := range names {
-			b, err := os.ReadFile(name) // logs, of twice a memory table at most
-			if err == nil {
-				err = check.verify(b)
-			}
-			if err == nil && len(b) == 0 { // a log that was being made or removed; Badger would refuse it
-				err = os.Remove(name)
-			}
-			if err == nil && check.pattern == "*.mem" && i < len(names)-1 {
-				err = verifyEnded(b)
-			}
-			if err != nil {
-				return fmt.Errorf("%s: %w", filepath.Base(name), err)
-			}
+	defer d.Close() // which unlocks
+	if err := unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+		return errLocked
+	} else if err != nil {
+		return fmt.Errorf("lock the directory: %w", err)
+	}
+	entries, err := d.ReadDir(0)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, e := range entries {
+		if !e.IsDir() {
+			names = append(names, e.Name())
 		}
 	}
-	return verifyTables(cfg.Dir, tables)
+	logged, err := verifyLogs(dir, names)
+	if err != nil {
+		return err
+	}
+	m, err := readManifest(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		if tables := len(withSuffix(names, ".sst")); tables > 0 {
+			return fmt.Errorf("%s is missing and there are %d tables", badger.ManifestFilename, tables)
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	newest, err := verifyTables(dir, m.tables)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s lists a table that is missing: %s", badger.ManifestFilename, err.Error()) // not wrapped: this is damage
+	}
+	if err == nil {
+		err = m.verifyUnlisted(dir, withSuffix(names, ".sst"), max(newest, logged), journaled)
+	}
+	if err != nil || !m.torn {
+		return err
+	}
+	return os.Truncate(filepath.Join(dir, badger.ManifestFilename), int64(m.end))
+}
+
+// withSuffix returns the numbered files of one kind, in the order of their numbers.
+func withSuffix(names []string, suffix string) []string {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasSuffix(name, suffix) })
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) })
+	return names
+}
+
+// verifyLogs checks the key registry, the value logs and the logs of memory tables. It returns the
+// newest version in the latter.
+func verifyLogs(dir string, names []string) (newest uint64, err error) {
+	logs := withSuffix(names, ".mem")
+	for _, name := range slices.Concat(withSuffix(names, badger.KeyRegistryFileName), withSuffix(names, ".vlog"), logs) {
+		b, err := os.ReadFile(filepath.Join(dir, name)) // of twice a memory table at most
+		switch {
+		case err != nil:
+		case name == badger.KeyRegistryFileName:
+			err = verifyRegistry(b)
+		case len(b) == 0: // it was being created or removed; Badger would refuse it
+			err = os.Remove(filepath.Join(dir, name))
+		case slices.Contains(logs, name):
+			var last uint64
+			last, err = verifyLog(b, name == logs[len(logs)-1])
+			newest = max(newest, last)
+		default:
+			err = verifyHeader(b)
+		}
+		if err != nil {
+			return 0, fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return newest, nil
 }
 
 // verifyRegistry checks the registry of encryption keys, which is empty: 16 random bytes,
@@ -81,65 +117,8 @@ func verifyRegistry(b []byte) error {
 
 // verifyHeader checks that the first 8 bytes of a log name no encryption key.
 func verifyHeader(b []byte) error {
-	if !bytes.HasPrefix(b, make([]byte, 8)) && len(b) > 0 {
+	if !bytes.HasPrefix(b, make([]byte, 8)) {
 		return errFile
-	}
-	return nil
-}
-
-// readManifest returns the tables that the manifest of a directory lists. Other tables
-// are remains of a crash, which Badger deletes.
-func readManifest(cfg Config) (map[uint64]options.CompressionType, error) {
-	f, err := os.Open(filepath.Join(cfg.Dir, badger.ManifestFilename))
-	if errors.Is(err, fs.ErrNotExist) {
-		tables, err := filepath.Glob(filepath.Join(cfg.Dir, "*.sst"))
-		if err == nil && len(tables) > 0 {
-			err = fmt.Errorf("%s is missing and there are %d tables", badger.ManifestFilename, len(tables))
-		}
-		return nil, err
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	manifest, end, err := badger.ReplayManifestFile(f, 0, badgerOptions(cfg))
-	if err == nil {
-		err = verifyTail(f, end)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", badger.ManifestFilename, err)
-	}
-	tables := map[uint64]options.CompressionType{}
-	for id, t := range manifest.Tables {
-		if _, err := os.Stat(table.NewFilename(id, cfg.Dir)); err != nil {
-			return nil, err
-		}
-		tables[id] = t.Compression
-	}
-	return tables, nil
-}
-
-// verifyTail checks what follows the last valid record of a manifest. After a crash this
-// is the incomplete last record. If it contains a whole record, a record before that one
-// is damaged, and Badger would drop all that follow. A record is a length and a checksum,
-// four bytes each, followed by that many bytes.
-func verifyTail(f *os.File, end int64) error {
-	if _, err := f.Seek(end, io.SeekStart); err != nil {
-		return err
-	}
-	tail, err := io.ReadAll(f)
-	if err != nil {
-		return err
-	}
-	for i := 0; i+8 < len(tail); i++ {
-		size := int64(binary.BigEndian.Uint32(tail[i:]))
-		if size == 0 || size > int64(len(tail)-i-8) {
-			continue
-		}
-		sum := crc32.Checksum(tail[i+8:int64(i)+8+size], y.CastagnoliCrcTable)
-		if sum == binary.BigEndian.Uint32(tail[i+4:]) {
-			return fmt.Errorf("a record before byte %d is not as it was written", end+int64(i))
-		}
 	}
 	return nil
 }
@@ -159,11 +138,11 @@ const (
 // first invalid entry, which it attributes to a crash, and drops the rest. Transactions
 // are written one at a time, each synced before the next, so a crash leaves at most one
 // incomplete. If more follow the invalid entry, Badger would drop acknowledged ones.
-func verifyLog(b []byte) error {
+// Only the newest log can have one. It returns the version of the last complete transaction.
+func verifyLog(b []byte, newest bool) (last uint64, err error) {
 	if err := verifyHeader(b); err != nil || len(b) <= logHeader {
-		return err
+		return 0, err
 	}
-	var last uint64 // the last complete transaction
 	at := logHeader
 	for e, ok := parseEntry(b[at:]); ok; e, ok = parseEntry(b[at:]) {
 		if e.finished {
@@ -172,23 +151,10 @@ func verifyLog(b []byte) error {
 		at += e.size
 	}
 	beyond := finished(b[at:])
-	if len(beyond) > 1 || len(beyond) == 1 && last > 0 && beyond[0] > last+1 {
-		return fmt.Errorf("the entry at byte %d is not as it was written, and transactions follow it", at)
+	if len(beyond) > 1 || len(beyond) == 1 && last > 0 && beyond[0] > last+1 || !newest && len(bytes.TrimLeft(b[at:], "\x00")) > 0 {
+		return 0, fmt.Errorf("the entry at byte %d is not as it was written, and transactions follow it", at)
 	}
-	return nil
-}
-
-// verifyEnded checks a log that another follows. No crash can have left its last entries
-// incomplete.
-func verifyEnded(b []byte) error {
-	b = b[min(logHeader, len(b)):]
-	for e, ok := parseEntry(b); ok; e, ok = parseEntry(b) {
-		b = b[e.size:]
-	}
-	if !zeros(b) {
-		return errFile
-	}
-	return nil
+	return last, nil
 }
 
 // finished returns the versions of the transactions that end in b, two at most. It

@@ -2,14 +2,15 @@ package badgerdb
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
+	"sync"
 
 	"github.com/dgraph-io/badger/v4/fb"
 	"github.com/dgraph-io/badger/v4/options"
@@ -27,38 +28,38 @@ var errFile = errors.New("it is not as it was written")
 // values are at most maxBatch.
 const maxBlock = 4 << 20
 
-// verifyTables reads the given tables of dir completely and compares the checksums of
-// index and blocks. Badger itself verifies tables in goroutines of its own, where damage
-// ends the process, and does not report what it finds later.
-func verifyTables(dir string, ids map[uint64]options.CompressionType) error {
+// verifyTables verifies the given tables of dir, and returns the newest version in them.
+func verifyTables(dir string, ids map[uint64]options.CompressionType) (newest uint64, err error) {
+	var mu sync.Mutex
 	var group errgroup.Group
-	group.SetLimit(runtime.GOMAXPROCS(0))
+	group.SetLimit(min(runtime.GOMAXPROCS(0), 4))
 	for id, compression := range ids {
 		group.Go(func() error {
-			name := table.IDToFilename(id)
-			if err := verifyTable(filepath.Join(dir, name), compression); err != nil {
-				return fmt.Errorf("table %s: %w", name, err)
-			}
-			return nil
+			version, err := verifyTable(dir, id, compression)
+			mu.Lock()
+			defer mu.Unlock()
+			newest = max(newest, version)
+			return err
 		})
 	}
-	return group.Wait()
+	err = group.Wait()
+	return newest, err
 }
 
-func verifyTable(name string, compression options.CompressionType) error {
-	f, err := os.Open(name)
+// verifyTable reads a table, compares all its checksums, and returns its newest version. Badger
+// itself verifies tables in goroutines of its own, where damage ends the process.
+func verifyTable(dir string, id uint64, compression options.CompressionType) (uint64, error) {
+	data, err := os.ReadFile(table.NewFilename(id, dir))
 	if err != nil {
-		return err
-	}
-	defer f.Close()
-	end, err := f.Seek(0, io.SeekEnd)
-	if err != nil {
-		return err
+		return 0, err
 	}
 	var r reader
-	for r.open(f, end, compression); r.nextBlock(); {
+	for r.open(bytes.NewReader(data), int64(len(data)), compression); r.nextBlock(); {
 	}
-	return r.err
+	if r.err != nil {
+		return 0, fmt.Errorf("table %s: %w", table.IDToFilename(id), r.err)
+	}
+	return r.index.MaxVersion(), nil
 }
 
 // reader reads a table from its beginning, and compares every checksum. It uses neither the memory
@@ -84,6 +85,9 @@ func (r *reader) open(f io.ReaderAt, size int64, compression options.Compression
 	checksum, end, err := sectionBefore(f, size)
 	if err == nil {
 		index, end, err = sectionBefore(f, end)
+	}
+	if err == nil && len(index) == 0 { // zeros, whose checksum is right
+		err = errFile
 	}
 	if err == nil {
 		err = verifySum(index, checksum)

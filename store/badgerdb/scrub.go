@@ -1,11 +1,10 @@
 package badgerdb
 
 import (
-	"errors"
-	"io/fs"
+	"slices"
 	"time"
 
-	"github.com/dgraph-io/badger/v4/options"
+	"github.com/dgraph-io/badger/v4/table"
 )
 
 const (
@@ -38,24 +37,35 @@ func (db *DB) runScrub(every time.Duration, stop <-chan struct{}) {
 
 // scrub verifies every table once. It returns false if the scrubs should end.
 func (db *DB) scrub(stop <-chan struct{}) bool {
-	tables, err := readManifest(Config{Dir: db.dir, Log: db.log})
-	if err != nil {
-		return true // the manifest is being written; the next scrub reads it
-	}
-	pause := time.NewTimer(0)
-	defer pause.Stop()
-	for id, compression := range tables {
+	for _, t := range db.allTables() {
+		if err := db.verify(t); isDamage(err) {
+			_ = db.damage(err) // Err returns it
+			return false
+		} else if err != nil {
+			db.log.Warn("a table cannot be checked for damage; the next scrub tries again", "error", err)
+		}
 		select {
-		case <-pause.C:
+		case <-time.After(scrubPause):
 		case <-stop:
 			return false
 		}
-		err := verifyTables(db.dir, map[uint64]options.CompressionType{id: compression})
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // compacted meanwhile
-			_ = db.damage(err) // Err returns it
-			return false
-		}
-		pause.Reset(scrubPause)
 	}
 	return true
+}
+
+// allTables returns the tables of all levels. A compaction may remove any of them at any time.
+func (db *DB) allTables() (tables []*table.Table) {
+	for level := range db.badger.Opts().MaxLevels {
+		tables = append(tables, tablesOf(db.badger, level)...)
+	}
+	return tables
+}
+
+// verify checks the file of a table. Badger empties that file after a compaction, which is no error.
+func (db *DB) verify(t *table.Table) error {
+	_, err := verifyTable(db.dir, t.ID(), t.CompressionType())
+	if err != nil && !slices.Contains(db.allTables(), t) {
+		return nil
+	}
+	return err
 }

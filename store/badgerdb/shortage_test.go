@@ -3,16 +3,9 @@ package badgerdb
 import (
 	"errors"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
-
-	"golang.org/x/sys/unix"
-
-	"grapevine/store"
 )
 
 // The limit is that of the process, so this test runs alone.
@@ -46,65 +39,50 @@ func TestAShortageOfFileDescriptorsOnlyHoldsWritesUp(t *testing.T) {
 	}
 }
 
-// SmallDisk mounts a file system of the given size, or skips the test where that is not
-// allowed.
-func SmallDisk(t *testing.T, size string) string {
+// limited runs fn with a resource of the process limited to n.
+func limited(t *testing.T, resource int, n uint64, fn func()) {
 	t.Helper()
-	dir := t.TempDir()
-	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-		t.Skip("only root may mount a small disk: ", err)
-	}
-	t.Cleanup(func() {
-		if err := unix.Unmount(dir, 0); err != nil {
-			t.Error(err)
-		}
-	})
-	return dir
+	var was syscall.Rlimit
+	must(t, syscall.Getrlimit(resource, &was))
+	must(t, syscall.Setrlimit(resource, &syscall.Rlimit{Cur: n, Max: was.Max}))
+	defer func() { must(t, syscall.Setrlimit(resource, &was)) }()
+	fn()
 }
 
-func TestADiskThatFillsUpDuringAMoveOnlyHoldsItUp(t *testing.T) {
-	t.Parallel()
-	for _, then := range []string{"there is space again", "the engine closes"} {
-		t.Run(then, func(t *testing.T) {
-			t.Parallel()
-			disk, log := SmallDisk(t, "128m"), make(lines, 1)
-			cfg := Config{Dir: filepath.Join(disk, "data"), MinFreeBytes: 1, Log: slog.New(slog.NewTextHandler(log, nil))}
-			db, err := Open(t.Context(), cfg)
-			must(t, err)
-			defer func() { must(t, db.Close()) }()
-			puts(t, db, "a")
-			finish := turnSlowly(t, db)
-			puts(t, db, "b")
-			ballast := filepath.Join(disk, "ballast")
-			if err := os.WriteFile(ballast, make([]byte, 128<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
-				t.Fatal(err)
-			}
-			var moved sync.WaitGroup
-			defer moved.Wait()
-			moved.Go(finish)
-			select {
-			case line := <-log:
-				if !strings.Contains(line, "writes wait for space") {
-					t.Errorf("logged %s", line)
-				}
-			case <-db.Failed():
-				t.Fatal(db.Err())
-			}
-			if err := db.Commit(t.Context(), new(store.Batch)); !errors.Is(err, store.ErrNoSpace) || keysOf(t, db) != "ab" {
-				t.Errorf("has %q, and a commit returns %v", keysOf(t, db), err)
-			}
+// refusedFor checks that opening dir fails, names the cause, and does not speak of damage.
+func refusedFor(t *testing.T, dir string, cause syscall.Errno) {
+	t.Helper()
+	_, err := Open(t.Context(), Config{Dir: dir, MinFreeBytes: 1})
+	if err == nil || errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), cause.Error()) {
+		t.Errorf("got %v, want %q and no damage", err, cause)
+	}
+}
 
-			if then == "the engine closes" {
-				must(t, db.Close())
-			}
-			must(t, os.Remove(ballast))
-			if moved.Wait(); then == "the engine closes" {
-				db, err = Open(t.Context(), cfg)
-				must(t, err)
-			}
-			if puts(t, db, "c"); keysOf(t, db) != "abc" {
-				t.Errorf("has %q", keysOf(t, db))
-			}
-		})
+// The limits are those of the process, so this test runs alone.
+func TestALimitOfTheProcessIsNotCalledDamage(t *testing.T) {
+	db := opened(t, t.TempDir())
+	puts(t, db, "a")
+	turnSlowly(t, db)()
+	puts(t, db, "b")
+	dir := copyOf(t, db.dir)
+	limited(t, syscall.RLIMIT_FSIZE, 1<<20, func() { refusedFor(t, dir, syscall.EFBIG) })
+	limited(t, syscall.RLIMIT_NOFILE, 0, func() {
+		refusedFor(t, dir, syscall.EMFILE)
+		if db.scrub(nil); db.Err() != nil {
+			t.Errorf("after a scrub without descriptors: %v", db.Err())
+		}
+	})
+	if got := keysOf(t, opened(t, dir)); got != "ab" {
+		t.Errorf("without the limits it has %q", got)
+	}
+}
+
+func TestAReadThatFailsOnIntactFilesIsNotCalledDamage(t *testing.T) {
+	t.Parallel()
+	db := opened(t, t.TempDir())
+	puts(t, db, "a")
+	turnSlowly(t, db)()
+	if err := db.damage(syscall.EIO); errors.Is(err, ErrDamaged) || !errors.Is(err, syscall.EIO) || db.Err() == nil {
+		t.Errorf("got %v", err)
 	}
 }

@@ -128,14 +128,15 @@ func ReadJournal(dir, kind string) (Done, bool, error) {
 
 // Kinds lists the kinds of dataset that have a journal in dir.
 func Kinds(dir string) ([]string, error) {
-	paths, err := filepath.Glob(JournalPath(dir, "*"))
+	pattern := filepath.Base(JournalPath(dir, "*"))
+	names, err := fs.Glob(os.DirFS(filepath.Clean(dir)), pattern) // dir is no pattern
 	if err != nil {
 		return nil, err
 	}
-	before, after, _ := strings.Cut(JournalPath(dir, "*"), "*")
-	kinds := make([]string, len(paths))
-	for i, path := range paths {
-		kinds[i] = strings.TrimSuffix(strings.TrimPrefix(path, before), after)
+	before, after, _ := strings.Cut(pattern, "*")
+	kinds := make([]string, len(names))
+	for i, name := range names {
+		kinds[i] = strings.TrimSuffix(strings.TrimPrefix(name, before), after)
 	}
 	return kinds, nil
 }
