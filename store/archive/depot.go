@@ -16,7 +16,7 @@ type Depot interface {
 	Write(ctx context.Context, name string, write func(File) error) error
 	// Open returns fs.ErrNotExist if there is nothing of that name.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
-	// List returns the names that begin with a prefix, sorted.
+	// List returns all names that begin with a prefix, sorted, or an error.
 	List(ctx context.Context, prefix string) ([]string, error)
 	Remove(ctx context.Context, name string) error
 }

@@ -101,7 +101,7 @@ func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error
 			_ = b.api.RemoveIncompleteUpload(ctx, b.at.Bucket, left.Key)
 		}
 	}
-	return nil
+	return b.failed(ctx.Err())
 }
 
 // Write implements archive.Depot.
@@ -160,6 +160,9 @@ func (b *bucket) List(ctx context.Context, prefix string) (names []string, err e
 		if !strings.HasSuffix(object.Key, "/") { // of a deeper level
 			names = append(names, b.name(object.Key))
 		}
+	}
+	if err := ctx.Err(); err != nil { // the client then ends a listing as if it were complete
+		return nil, b.failed(err)
 	}
 	return names, nil
 }

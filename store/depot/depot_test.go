@@ -211,6 +211,17 @@ func TestNamesAreListedByPrefixAndRemovedOneByOne(t *testing.T) {
 	})
 }
 
+func TestAListThatIsCancelledIsAnErrorAndNotAShortList(t *testing.T) {
+	everywhere(t, func(t *testing.T, d archive.Depot) {
+		put(t, d, "a", "text")
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if found, err := d.List(ctx, ""); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %q, %v", found, err)
+		}
+	})
+}
+
 func TestPreparingRemovesWhatACrashHasLeftOfOurs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -67,10 +67,16 @@ func (d directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
 }
 
 // List implements archive.Depot. A directory that is not there yet has no files.
-func (d directory) List(_ context.Context, prefix string) ([]string, error) {
+func (d directory) List(ctx context.Context, prefix string) ([]string, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	entries, err := os.ReadDir(string(d))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 	var names []string
 	for _, e := range entries {
@@ -78,7 +84,7 @@ func (d directory) List(_ context.Context, prefix string) ([]string, error) {
 			names = append(names, e.Name())
 		}
 	}
-	return names, err
+	return names, nil
 }
 
 // Remove implements archive.Depot.
