@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -237,6 +238,9 @@ func (w *Worker) take(ctx context.Context) error {
 		return err
 	}
 	if err := w.verify(ctx, name, written); err != nil {
+		if errors.Is(err, archive.ErrDamaged) { // or its name would count as a backup, and push out good ones
+			err = errors.Join(err, w.cfg.Depot.Remove(ctx, name))
+		}
 		return fmt.Errorf("reading %s back: %w", name, err)
 	}
 	w.mu.Lock()
