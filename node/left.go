@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -16,8 +17,10 @@ var ErrLeft = errors.New("this node has left its cluster, and does not come back
 const leftFile = "left"
 
 func checkLeft(dir string) error {
-	if _, err := os.Stat(filepath.Join(dir, leftFile)); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, leftFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil
+	} else if err != nil {
+		return fmt.Errorf("reading the data directory: %w", err)
 	}
 	return fmt.Errorf("%w: the others hold what is in %s, so delete it, and disable the service; to have this machine join again, start it with an empty --data, the secret and --join", ErrLeft, dir)
 }

@@ -87,7 +87,7 @@ func (v *nodeVerb) Run(c *console) error {
 		return nil
 	}
 	if err != nil {
-		return &hinted{fmt.Errorf("starting the node: %w", err), "fix the problem and start it again; --log-level debug shows more"}
+		return &hinted{fmt.Errorf("starting the node: %w", err), remedyFor(err, "fix the problem and start it again; --log-level debug shows more")}
 	}
 	if os.Getenv("GOGC") == "" {
 		go paceGC(ctx)
@@ -95,7 +95,7 @@ func (v *nodeVerb) Run(c *console) error {
 	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
 		return fmt.Errorf("running the node: %w", err)
 	} else if err != nil {
-		return &hinted{fmt.Errorf("running the node: %w", err), "start it again; what it acknowledged is on disk"}
+		return &hinted{fmt.Errorf("running the node: %w", err), remedyFor(err, "start it again; what it acknowledged is on disk")}
 	}
 	if n.Left() {
 		c.event(struct {

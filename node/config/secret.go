@@ -92,6 +92,8 @@ func (c Config) LoadSecret() (Secret, error) {
 	}
 	if _, err := os.Stat(c.StoreDir()); err == nil {
 		return Secret{}, fmt.Errorf("%w, but %s holds the data of a node that had one: name it with --secret-file, or copy it there from a running node", ErrNoSecret, c.Data)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return Secret{}, fmt.Errorf("reading the data directory: %w", err)
 	}
 	return c.makeSecret()
 }

@@ -63,8 +63,11 @@ func (l label) verify(dir string) error {
 	}
 	defer f.Close()
 	sum := crc32.NewIEEE()
-	if _, err := io.Copy(sum, f); err != nil || sum.Sum32() != l.Checksum {
-		return errors.Join(fmt.Errorf("%w: %s is not as it was written", text.ErrDamaged, l.Name), err)
+	if _, err := io.Copy(sum, f); err != nil {
+		return fmt.Errorf("%w: %w", text.ErrDamaged, err) // rebuilding the index gets past a bad sector
+	}
+	if sum.Sum32() != l.Checksum {
+		return fmt.Errorf("%w: %s is not as it was written", text.ErrDamaged, l.Name)
 	}
 	return nil
 }

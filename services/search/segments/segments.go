@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"syscall"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
@@ -43,11 +44,16 @@ type Index struct {
 	failed error
 }
 
-// Open opens the index in dir, and creates dir if it is missing. If the index cannot be
-// opened, Open replaces it by an empty one, since it can be rebuilt from the rows.
+// Open opens the index in dir, and creates dir if it is missing. An index that is damaged or
+// unreadable is replaced by an empty one, since it can be rebuilt from the rows. A lack of file
+// descriptors or memory is an error, and leaves the index as it is.
 func Open(dir string, log *slog.Logger) (*Index, error) {
 	x := &Index{dir: dir, log: log, changed: make(chan struct{}, 1)}
 	if err := x.load(); err != nil {
+		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM) {
+			x.set(snapshot{}, err) // unmaps what was opened
+			return nil, fmt.Errorf("opening the search index: %w", err)
+		}
 		if !errors.Is(err, fs.ErrNotExist) {
 			log.Warn("the search index cannot be opened and is made anew", "dir", dir, "error", err)
 		}

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"strings"
+	"syscall"
+)
+
+// remedies says what an operator can do about errors of the system that stop a node. None of them
+// means that data is damaged.
+var remedies = []struct {
+	cause syscall.Errno
+	do    string
+}{
+	{syscall.ENFILE, "the system is out of file descriptors: raise its limit (sysctl fs.file-max)"}, // contains the text of EMFILE
+	{syscall.EMFILE, "the process is out of file descriptors: raise the limit of open files (ulimit -n, or LimitNOFILE in systemd)"},
+	{syscall.EFBIG, "the file size limit is too low: lift it (ulimit -f unlimited, or LimitFSIZE in systemd)"},
+	{syscall.EROFS, "the disk is mounted read-only: find out why (dmesg), mount it for writing"},
+	{syscall.EACCES, "this user lacks a permission: change the owner or mode of the path that is named"},
+	{syscall.EPERM, "this user lacks a permission: check the owner and attributes (lsattr) of the path that is named"},
+	{syscall.ENOSPC, "the disk is full: free space or inodes on it (df, df -i)"},
+	{syscall.EDQUOT, "the disk quota is used up: raise it or free space"},
+	{syscall.ENOMEM, "memory or address space is short: raise its limit (ulimit -v, sysctl vm.max_map_count)"},
+	{syscall.EIO, "the disk failed a read or a write: keep the data directory, check the disk (dmesg, smartctl)"},
+}
+
+// remedyFor returns what to do about an error that stopped a node, or otherwise if the system did not
+// cause it. It compares texts because Badger's errors do not wrap their causes.
+func remedyFor(err error, otherwise string) string {
+	for _, r := range remedies {
+		if text := err.Error(); strings.Contains(text, r.cause.Error()) && !strings.Contains(text, "bind: ") {
+			return r.do + ", and start the node again"
+		}
+	}
+	return otherwise
+}
