@@ -37,7 +37,7 @@ func (db *DB) apply(group []*store.Batch) error {
 	}
 	db.compactor.pace(size)
 	if db.journal == nil || !db.journal.fits(size) {
-		if err := db.turn(bufferBytes); err != nil {
+		if err := db.turn(); err != nil {
 			return db.fail(err)
 		}
 	}
@@ -62,14 +62,14 @@ func (db *DB) fail(cause error) error {
 
 // turn begins the next buffer, and moves the full one to Badger meanwhile. It first waits for
 // the one before, so writers go no faster than Badger.
-func (db *DB) turn(size int) error {
+func (db *DB) turn() error {
 	db.moving.Wait()
 	if err := db.Err(); err != nil {
 		return err
 	}
 	full, now := db.journal, db.views.latest()
 	if full == nil {
-		return db.begin(newBuffer(now.version+1, make([]byte, calmBytes)), 0)
+		return db.begin(newBuffer(now.version+1, make([]byte, idleBytes)), 0)
 	}
 	db.moving.Go(func() {
 		db.compactor.awaitRoom()
@@ -80,7 +80,7 @@ func (db *DB) turn(size int) error {
 		db.views.moved(full.version)
 		db.compactor.wake()
 	})
-	return errors.Join(full.file.Close(), db.begin(db.nextBuffer(full, size), full.used))
+	return errors.Join(full.file.Close(), db.begin(newBuffer(full.version+1, make([]byte, bufferBytes)), full.used))
 }
 
 // begin makes an empty buffer the one that is written to.
@@ -120,24 +120,6 @@ func (db *DB) patiently(step func() error) error {
 			return err
 		}
 	}
-}
-
-// loadedWithin is the time in which the buffers of an engine under load fill.
-const loadedWithin = 15 * time.Second
-
-// nextBuffer returns the buffer that follows a full one. Under load two take turns, since fresh
-// memory costs a fault for each page.
-func (db *DB) nextBuffer(full *journal, size int) *buffer {
-	spare := db.spare
-	if db.spare = nil; len(full.data) == size && time.Since(full.begun) < loadedWithin {
-		db.spare = full.buffer
-	}
-	if spare == nil || len(spare.data) != size || db.views.oldest() < spare.version {
-		return newBuffer(full.version+1, make([]byte, size))
-	}
-	next := newBuffer(full.version+1, spare.data)
-	next.entries = spare.entries[:0]
-	return next
 }
 
 // move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is

@@ -54,7 +54,6 @@ type DB struct {
 	log       *slog.Logger
 	badger    *badger.DB
 	journal   *journal       // nil before the first commit
-	spare     *buffer        // the one before the journal's, or nil
 	moving    sync.WaitGroup // a full buffer, to Badger
 	compactor *compactor
 	views     *views
@@ -94,7 +93,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("badgerdb: make the data directory: %w", err)
 	}
-	space := &watermark{min: cfg.MinFreeBytes, measure: seldom(freeBytesIn(cfg.Dir))}
+	space := &watermark{min: cfg.MinFreeBytes, measure: freeBytesIn(cfg.Dir)}
 	if err := space.enoughToOpen(); err != nil {
 		return nil, fmt.Errorf("badgerdb: open %s: %w", cfg.Dir, err)
 	}

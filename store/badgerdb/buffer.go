@@ -11,9 +11,9 @@ import (
 	"grapevine/store"
 )
 
-// bufferBytes is the size of a buffer, and of its journal. The first buffer, and the one after
-// Shed, have calmBytes.
-const bufferBytes, calmBytes = 32 << 20, 2 << 20
+// bufferBytes is the size of a buffer, and of its journal. The first buffer has idleBytes, so that
+// a node which writes little needs little memory.
+const bufferBytes, idleBytes = 32 << 20, 2 << 20
 
 // buffer holds the operations that will become one version of Badger, in the order of their
 // keys. It only grows, so a state of it is a number of entries. There is one writer.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
@@ -77,44 +76,6 @@ func TestABufferIsScannedAcrossItsRunsInBothDirections(t *testing.T) {
 			}
 			slices.Reverse(all)
 		}
-	}
-}
-
-func TestTheMemoryOfABufferIsUsedAgainWhenNoViewHasIt(t *testing.T) {
-	t.Parallel()
-	db, filling := opened(t, t.TempDir()), -time.Hour
-	next := func(key string) *byte {
-		db.journal.begun = time.Now().Add(-filling)
-		turnSlowly(t, db)()
-		puts(t, db, key)
-		return &db.journal.data[0]
-	}
-	puts(t, db, "a")
-	first := next("b")
-	if next("c"); next("d") != first {
-		t.Error("the third large buffer is not in the memory of the first")
-	}
-	must(t, db.View(func(old store.Snapshot) error {
-		next("e")
-		next("f")
-		var keys string
-		err := old.Scan(nil, nil, false, func(key, _ []byte) bool { keys += string(key); return true })
-		if keys != "abcd" {
-			t.Errorf("an old view has %q", keys)
-		}
-		return err
-	}))
-	if got := keysOf(t, opened(t, copyOf(t, db.dir))); got != "abcdef" {
-		t.Errorf("after a crash there is %q", got)
-	}
-	filling = loadedWithin
-	if next("g"); db.spare != nil {
-		t.Error("an engine that fills its buffers slowly keeps a second")
-	}
-	filling = 0
-	next("h")
-	if db.Shed(); db.spare != nil {
-		t.Error("a calm engine keeps a second buffer")
 	}
 }
 

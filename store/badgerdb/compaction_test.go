@@ -331,7 +331,7 @@ func TestWritersSlowDownBeforeLevel0IsFull(t *testing.T) {
 				t.Errorf("with %d tables in level 0, 1 MiB takes %v, want %v", tables, took, want[tables])
 			}
 			if tables < mostLevel0 {
-				must(t, db.turn(calmBytes))
+				must(t, db.turn())
 				db.moving.Wait()
 			}
 		}

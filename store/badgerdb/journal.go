@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"time"
 
 	"github.com/dgraph-io/badger/v4/y"
 	"golang.org/x/sys/unix"
@@ -44,7 +43,6 @@ func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", versio
 // journal writes to a buffer and its file.
 type journal struct {
 	*buffer
-	begun  time.Time
 	file   *os.File
 	direct bool // writes bypass the system's cache
 	used   int  // bytes of the buffer's data
@@ -64,7 +62,7 @@ func openJournal(dir string, b *buffer, previous int) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	j := &journal{buffer: b, begun: time.Now(), file: f, direct: setDirect(f, true), room: int(info.Size())}
+	j := &journal{buffer: b, file: f, direct: setDirect(f, true), room: int(info.Size())}
 	rand.Read(j.data[saltAt:recordHeader])
 	j.seal(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(j.data[:recordHeader], b.version), uint32(previous)))
 	if err := j.sync(0, j.used); err != nil {

@@ -54,7 +54,7 @@ func keysOf(t *testing.T, db *DB) (keys string) {
 func turnSlowly(t *testing.T, db *DB) (finish func()) {
 	t.Helper()
 	db.compactor.mu.Lock()
-	must(t, db.turn(bufferBytes))
+	must(t, db.turn())
 	return func() {
 		db.compactor.mu.Unlock()
 		db.moving.Wait()
@@ -209,34 +209,5 @@ func TestADirectoryFromBeforeJournalsOpensWhole(t *testing.T) {
 		if got := keysOf(t, opened(t, dir)); got != "ab" {
 			t.Errorf("has %q", got)
 		}
-	}
-}
-
-func TestSheddingGivesBackALargeBufferAndLosesNothing(t *testing.T) {
-	t.Parallel()
-	db := opened(t, t.TempDir())
-	db.Shed() // before any write
-	puts(t, db, "a")
-	turnSlowly(t, db)()
-	puts(t, db, "b")
-	keysOf(t, db)
-	blocks := buildTableOptions(db.badger).BlockCache
-	blocks.Wait()
-	before := blocks.Metrics.KeysAdded()
-	db.Shed()
-	db.moving.Wait()
-	if after := blocks.Metrics.KeysAdded(); before == 0 || after != 0 {
-		t.Errorf("%d blocks were cached, and %d are", before, after)
-	}
-	if layers := db.views.latest().layers; layers != [2]layer{} || len(db.journal.data) != calmBytes {
-		t.Errorf("holds %v and a buffer of %d bytes", layers, len(db.journal.data))
-	}
-	if tables := tablesOf(db.badger, 0); len(tables) != 2 || tables[0].ID() != db.badger.Tables()[0].ID {
-		t.Errorf("%d tables, want one of each buffer", len(tables))
-	}
-	crashed := copyOf(t, db.dir)
-	puts(t, db, "c")
-	if got, then, now := keysOf(t, db), keysOf(t, opened(t, crashed)), keysOf(t, opened(t, copyOf(t, db.dir))); got != "abc" || then != "ab" || now != "abc" {
-		t.Errorf("has %q; recovered %q, and %q after the next write", got, then, now)
 	}
 }

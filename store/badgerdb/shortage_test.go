@@ -20,7 +20,7 @@ func TestAShortageOfFileDescriptorsOnlyHoldsWritesUp(t *testing.T) {
 	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
 	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}))
 	turned := make(chan error, 1)
-	go func() { turned <- db.turn(bufferBytes) }()
+	go func() { turned <- db.turn() }()
 	for range 2 { // the journal, and the table
 		select {
 		case line := <-log:

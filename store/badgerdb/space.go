@@ -5,8 +5,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -98,27 +96,6 @@ func freeBytesIn(dir string) func() (uint64, error) {
 			return 0, err
 		}
 		return s.Bavail * uint64(s.Bsize), nil
-	}
-}
-
-// seldom returns a measure that repeats an answer for a moment, if that was more than any disk
-// writes in this time.
-func seldom(measure func() (uint64, error)) func() (uint64, error) {
-	const ample, moment = 4 << 30, 100 * time.Millisecond
-	type answer struct {
-		free uint64
-		at   time.Time
-	}
-	var last atomic.Pointer[answer]
-	return func() (uint64, error) {
-		if a := last.Load(); a != nil && time.Since(a.at) < moment {
-			return a.free, nil
-		}
-		free, err := measure()
-		if err == nil && free >= ample {
-			last.Store(&answer{free, time.Now()})
-		}
-		return free, err
 	}
 }
 

@@ -5,8 +5,6 @@ import (
 	"math"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"grapevine/store"
 )
@@ -41,24 +39,6 @@ func TestAWatermarkThatNoDiskReachesNeverAllowsWrites(t *testing.T) {
 			t.Error("writable")
 		}
 	}
-}
-
-func TestOnlyAmpleSpaceIsBelievedForAMoment(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		var free uint64
-		measure := seldom(func() (uint64, error) { return free, nil })
-		for _, step := range []struct {
-			after      time.Duration
-			free, want uint64
-		}{{0, 1 << 40, 1 << 40}, {99 * time.Millisecond, 7, 1 << 40}, {time.Millisecond, 1 << 30, 1 << 30}, {0, 7, 7}} {
-			time.Sleep(step.after)
-			free = step.free
-			if got, err := measure(); got != step.want || err != nil {
-				t.Errorf("%+v: got %d, %v", step, got, err)
-			}
-		}
-	})
 }
 
 func TestOpeningIsRefusedWhereRecoveryCouldFillTheDisk(t *testing.T) {
