@@ -17,7 +17,7 @@ import (
 // in package x_test may import any layer.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/workerpool", "services/platform/ratelimit"},
-	1: {"store", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
+	1: {"store", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/storetest", "store/archive"},
 	3: {"store/replica", "store/depot", "store/blocks", "services/platform/schema", "services/platform/cache", "services/platform/scatter", "services/platform/logtail"},
 	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/platform/files", "services/search/text", "services/platform/servicetest"},
@@ -60,7 +60,7 @@ var boundaries = []boundary{
 		"addresses are HOST:PORT everywhere but inside libp2p's adapter"},
 	{"github.com/hashicorp/...", []string{"p2p/swim"}, false,
 		"memberlist stays behind p2p.Members, or liveness could not be simulated"},
-	{"github.com/dgraph-io/...", []string{"store/badgerdb", "testnet/internal/bench"}, false,
+	{"github.com/dgraph-io/...", []string{"store/badgerdb", "store/badgerdb/internal/workaround", "testnet/internal/bench"}, false,
 		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
 	{"github.com/tidwall/btree", []string{"store/memdb"}, false,
 		"an ordered map of one's own beside an engine would be a second copy of the truth"},
@@ -70,8 +70,8 @@ var boundaries = []boundary{
 		"one package cuts texts into the words that are searched"},
 	{"mvdan.cc/xurls/...", []string{"services/platform/text"}, false,
 		"one package finds links in texts, or readers would see others than notifications and search"},
-	{"github.com/klauspost/compress/...", []string{"store/archive", "store/badgerdb"}, false,
-		"a format on disk has one package that reads and writes it: the file of a backup, and Badger's tables"},
+	{"github.com/klauspost/compress/...", []string{"store/archive"}, false,
+		"a format on disk has one package that reads and writes it: the file of a backup"},
 	{"github.com/klauspost/compress/gzhttp", []string{"node/front/gateway"}, false,
 		"one package knows which replies gain from compression, and which must not be compressed"},
 	{"github.com/minio/...", []string{"store/depot"}, false,

@@ -21,12 +21,11 @@ require (
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with times of one length, and lists that are never null
 	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP server that versitygw is written for
 	github.com/gomodule/redigo v1.9.3 // Redis, which the benchmark compares with
-	github.com/google/flatbuffers v25.2.10+incompatible // the index of a table of Badger
 	github.com/hashicorp/go-msgpack/v2 v2.1.5 // memberlist's own encoding, to refuse what would harm it
 	github.com/hashicorp/memberlist v0.7.0 // who is alive (SWIM)
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL: replicas in it, and what the benchmark compares with
 	github.com/jedib0t/go-pretty/v6 v6.8.3 // tables in the terminal
-	github.com/klauspost/compress v1.20.1 // zstd: backups, replies; Snappy: tables
+	github.com/klauspost/compress v1.20.1 // zstd: backups, replies
 	github.com/kovidgoyal/imaging v1.9.0 // ICC colour profiles, and JPEG with unusual chroma subsampling
 	github.com/libp2p/go-libp2p v0.51.0 // authenticated streams between peers
 	github.com/libp2p/go-libp2p-pubsub v0.19.0 // gossip of batches to owner sets
@@ -63,7 +62,7 @@ require (
 	golang.org/x/text v0.43.0 // one form for what people type: search, names, hashtags, passwords
 	golang.org/x/time v0.16.0 // rate limits
 	google.golang.org/grpc v1.83.2 // etcd, likewise
-	google.golang.org/protobuf v1.36.12 // looking for damage in Badger table indices before Badger meets it
+	google.golang.org/protobuf v1.36.12 // checking Badger's manifest before Badger opens it
 	modernc.org/sqlite v1.63.0 // replicas in files of SQLite
 	mvdan.cc/xurls/v2 v2.6.0 // links in texts
 	pgregory.net/rapid v1.3.0 // property tests
@@ -101,6 +100,7 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/golang/snappy v1.0.0 // indirect
 	github.com/google/btree v1.1.3 // indirect
+	github.com/google/flatbuffers v25.2.10+incompatible // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/hashicorp/errwrap v1.1.0 // indirect
 	github.com/hashicorp/go-immutable-radix v1.3.1 // indirect

@@ -9,9 +9,12 @@ import (
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/table"
+	"github.com/dgraph-io/badger/v4/y"
 	"golang.org/x/sys/unix"
 
 	"grapevine/store"
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 const (
@@ -125,17 +128,32 @@ func (db *DB) patiently(step func() error) error {
 // move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is
 // sorted and has a journal already, so Badger's memory table and its log would only repeat that.
 func move(to *badger.DB, l layer) error {
-	t, err := createTable(to, l.fill)
+	t, err := workaround.CreateTable(to, l.fill)
 	if err != nil {
 		return err
 	}
 	if err := syncDir(to.Opts().Dir); err != nil {
 		return errors.Join(err, t.DecrRef())
 	}
-	if err := addLevel0Table(levelsOf(to), t); err != nil {
-		return errors.Join(fmt.Errorf("%w: %w", errInDoubt, err), t.Close(-1)) // the file stays, since the manifest may name it
+	if err := workaround.Replace(to, workaround.Change{}, []*table.Table{t}); err != nil {
+		return fmt.Errorf("%w: %w", errInDoubt, err)
 	}
-	return t.DecrRef()
+	return nil
+}
+
+// fill adds the last operation on each key of a layer to a table, and wholeKey.
+func (l layer) fill(b *table.Builder) {
+	key, version := []byte{dataPrefix}, y.KeyWithTs(nil, l.version)
+	c := cursor{layer: l, step: 1}
+	for c.seek(nil); c.valid(); c.next() {
+		value := y.ValueStruct{Value: l.value(c.now())}
+		if c.now().deletes() {
+			value.Meta = workaround.Deletion
+		}
+		key = append(append(key[:1], l.key(c.now())...), version...)
+		b.Add(key, value, 0)
+	}
+	b.Add(y.KeyWithTs([]byte(wholeKey), l.version), y.ValueStruct{}, 0)
 }
 
 // lastWhole returns the newest version that Badger has completely. Where there has never been a

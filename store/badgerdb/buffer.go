@@ -136,7 +136,10 @@ func (r *run) admit(key []byte) {
 	if bytes.HasPrefix(key, r.prefix) {
 		return
 	}
-	shared := sharedBytes(key, r.prefix)
+	shared := 0
+	for shared < len(key) && key[shared] == r.prefix[shared] {
+		shared++
+	}
 	var front [8]byte // of every abbreviation: what the prefix loses
 	lost := copy(front[:], r.prefix[shared:])
 	for i, k := range r.keys {
@@ -238,15 +241,6 @@ func (c *cursor) next() {
 	if c.at++; c.at == len(c.read) {
 		c.fill(c.key(c.read[c.at-1]), false)
 	}
-}
-
-// touch reads the ends of the entries at hand, which lie all over the buffer. The processor then
-// waits for all of them at once.
-func (c *cursor) touch() (sum byte) {
-	for _, e := range c.read[:c.end] {
-		sum += c.data[e.key-1] + c.data[e.end-1]
-	}
-	return sum
 }
 
 // fill reads the entries that follow a key. In reverse, nil stands after all keys.

@@ -5,18 +5,23 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"sort"
 
 	"github.com/dgraph-io/badger/v4"
-	"github.com/dgraph-io/badger/v4/pb"
 	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
+
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 // maxOverlap is how many tables of the next level a new table may span, or several that are compacted
 // together, so that a compaction is a bounded piece of work.
 const maxOverlap = 12
+
+// compressionRatio is about how much larger the entries of a table are than its file.
+const compressionRatio = 2
 
 var (
 	errStopped    = errors.New("the engine closes")
@@ -26,15 +31,14 @@ var (
 // compaction merges tables of one level with those of a lower level that share their keys. Only one
 // exists at a time, and nothing else removes tables.
 type compaction struct {
-	badger       *badger.DB
-	from, to     int
-	upper, lower []*table.Table
-	below        []*table.Table // of the level after to, with the same keys
-	bottom       bool           // no level after to has any of these keys
-	tableBytes   int64
+	workaround.Change
+	badger     *badger.DB
+	below      []*table.Table // of the level after To, with the same keys
+	bottom     bool           // no level after To has any of these keys
+	tableBytes int64          // before compression
 }
 
-// fullestLevel returns the level that most needs a compaction, if any does. Badger reckons how large
+// fullestLevel returns the level that most needs a compaction, if any does. Badger computes how large
 // each should be.
 func fullestLevel(db *badger.DB) (level int, due bool) {
 	l := slices.MaxFunc(db.Levels(), func(a, b badger.LevelInfo) int { return cmp.Compare(a.Adjusted, b.Adjusted) })
@@ -45,15 +49,15 @@ func fullestLevel(db *badger.DB) (level int, due bool) {
 // tables of another into the next.
 func plan(db *badger.DB, from int) *compaction {
 	levels := db.Levels()
-	c := &compaction{badger: db, from: from, to: from + 1, upper: tablesOf(db, from), bottom: true}
+	c := &compaction{badger: db, Change: workaround.Change{From: from, To: from + 1, Upper: workaround.Tables(db, from)}, bottom: true}
 	if from == 0 {
-		c.to = slices.IndexFunc(levels, func(l badger.LevelInfo) bool { return l.IsBaseLevel })
+		c.To = slices.IndexFunc(levels, func(l badger.LevelInfo) bool { return l.IsBaseLevel })
 	} else {
-		c.upper = inTurn(c.upper, tablesOf(db, c.to))
+		c.Upper = inTurn(c.Upper, workaround.Tables(db, c.To))
 	}
-	c.lower, c.tableBytes = among(tablesOf(db, c.to), c.upper), levels[c.to].TargetFileSize
-	for n := len(levels) - 1; n > c.to; n-- {
-		c.below = among(tablesOf(db, n), slices.Concat(c.upper, c.lower))
+	c.Lower, c.tableBytes = among(workaround.Tables(db, c.To), c.Upper), compressionRatio*levels[c.To].TargetFileSize
+	for n := len(levels) - 1; n > c.To; n-- {
+		c.below = among(workaround.Tables(db, n), slices.Concat(c.Upper, c.Lower))
 		c.bottom = c.bottom && len(c.below) == 0
 	}
 	return c
@@ -73,11 +77,6 @@ func inTurn(level, next []*table.Table) []*table.Table {
 	return level[:n]
 }
 
-func tablesOf(db *badger.DB, level int) (tables []*table.Table) {
-	eachTable(db, level, func(t *table.Table) { tables = append(tables, t) })
-	return tables
-}
-
 // among returns the tables of a level after 0 that have keys between the least and the greatest of others.
 func among(level, others []*table.Table) []*table.Table {
 	var ends [][]byte
@@ -93,36 +92,46 @@ func among(level, others []*table.Table) []*table.Table {
 // write returns the new tables, which are durable and have what the views from version oldest on can
 // see. After an error nothing has changed.
 func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table.Table, err error) {
-	m := &merge{oldest: oldest, bottom: c.bottom}
-	for m.begin(append(slices.Collect(slices.Chunk(c.upper, 1)), c.lower)...); m.valid() && err == nil; {
+	sources := []y.Iterator{table.NewConcatIterator(c.Lower, table.NOCACHE)}
+	for _, t := range c.Upper {
+		sources = append(sources, t.NewIterator(table.NOCACHE))
+	}
+	m := &merge{Iterator: table.NewMergeIterator(sources, false), oldest: oldest, bottom: c.bottom}
+	defer m.Close()
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if p := recover(); p != nil { // over damage, or a memory map that the disk cannot serve
+			err = fmt.Errorf("%w: %v", errUnreadable, p)
+		}
+		if err != nil {
+			tables, err = nil, errors.Join(err, workaround.Release(tables))
+		}
+	}()
+	m.Rewind()
+	for m.skip(); m.Valid(); {
 		select {
 		case <-stop:
-			err = errStopped
+			return tables, errStopped
 		default:
-			var t *table.Table
-			if t, err = createTable(c.badger, func(b *builder) { c.fill(b, m) }); err == nil {
-				tables = append(tables, t)
-			}
 		}
+		t, err := workaround.CreateTable(c.badger, func(b *table.Builder) { c.fill(b, m) })
+		if err != nil {
+			return tables, err
+		}
+		tables = append(tables, t)
 	}
-	if m.err != nil {
-		err = fmt.Errorf("%w: %w", errUnreadable, m.err)
+	if err := workaround.IteratorError(m.Iterator); err != nil {
+		return tables, fmt.Errorf("%w: %w", errUnreadable, err)
 	}
-	if err == nil {
-		err = syncDir(c.badger.Opts().Dir)
-	}
-	if err != nil {
-		return nil, errors.Join(err, release(tables))
-	}
-	return tables, nil
+	return tables, syncDir(c.badger.Opts().Dir)
 }
 
 // fill adds the next entries to a table. The versions of a key stay together. A table ends where
 // one of the next level does, unless that doubles its size: one that two tables reach into is
 // rewritten for each.
-func (c *compaction) fill(b *builder, m *merge) {
-	for spanned := 0; m.valid(); m.next() {
-		key, value := m.entry()
+func (c *compaction) fill(b *table.Builder, m *merge) {
+	for size, spanned := int64(0), 0; m.Valid(); m.skip() {
+		key, value := m.Key(), m.Value()
 		full := 2 * c.tableBytes
 		for ; len(c.below) > 0 && y.CompareKeys(c.below[0].Biggest(), key) < 0; c.below = c.below[1:] {
 			spanned, full = spanned+1, c.tableBytes
@@ -130,42 +139,42 @@ func (c *compaction) fill(b *builder, m *merge) {
 		if len(c.below) == 0 {
 			full = c.tableBytes
 		}
-		if len(b.hashes) == 0 {
+		if b.Empty() {
 			spanned = 0
-		} else if m.newKey && (int64(b.stored) >= full || spanned >= maxOverlap) {
+		} else if m.newKey && (size >= full || spanned >= maxOverlap) {
 			return
 		}
-		b.add(key, value[:flagBytes], value[flagBytes:])
+		b.Add(key, value, 0)
+		size += int64(len(key) + len(value.Value))
+		m.Next()
 	}
 }
 
-// install puts the new tables in the place of the old. After an error only reopening tells which the
-// manifest has, so the files of both stay.
+// install puts the new tables in the place of the old.
 func (c *compaction) install(tables []*table.Table) error {
-	var changes []*pb.ManifestChange
-	for _, t := range tables {
-		changes = append(changes, &pb.ManifestChange{Op: pb.ManifestChange_CREATE, Id: t.ID(), Level: uint32(c.to), Compression: uint32(t.CompressionType())})
-	}
-	for _, t := range slices.Concat(c.upper, c.lower) {
-		changes = append(changes, &pb.ManifestChange{Op: pb.ManifestChange_DELETE, Id: t.ID()})
-	}
-	if err := addChanges(manifestOf(c.badger), changes, c.badger.Opts()); err != nil {
-		for _, t := range tables {
-			err = errors.Join(err, t.Close(-1))
-		}
-		return err
-	}
-	// Readers collect tables from the top down, so the lower level gets the rows first.
-	return errors.Join(
-		replaceTables(levelOf(c.badger, c.to).UnsafePointer(), c.lower, tables),
-		deleteTables(levelOf(c.badger, c.from).UnsafePointer(), c.upper),
-		release(tables))
+	return workaround.Replace(c.badger, c.Change, tables)
 }
 
-// release lets go of new tables. Those that are in no level are removed.
-func release(tables []*table.Table) (err error) {
-	for _, t := range tables {
-		err = errors.Join(err, t.DecrRef())
+// merge reads the entries of several tables: by key, and the newest version first.
+type merge struct {
+	y.Iterator
+	oldest uint64 // no view reads an earlier version
+	bottom bool   // no other table has earlier versions, so a deletion has nothing to hide
+
+	last    []byte // the key and version that was looked at last
+	settled bool   // every view sees that version or a later one
+	newKey  bool   // the entry is the first of its key
+}
+
+// skip passes the entries that no view needs.
+func (m *merge) skip() {
+	for ; m.Valid(); m.Next() {
+		if m.newKey = !y.SameKey(m.Key(), m.last); !m.newKey && m.settled {
+			continue
+		}
+		m.last, m.settled = append(m.last[:0], m.Key()...), y.ParseTs(m.Key()) <= m.oldest
+		if !m.settled || !m.bottom || m.Value().Meta&workaround.Deletion == 0 {
+			return
+		}
 	}
-	return err
 }

@@ -21,7 +21,25 @@ import (
 	"github.com/dgraph-io/badger/v4/y"
 
 	"grapevine/store"
+	"grapevine/store/badgerdb/internal/workaround"
 )
+
+// layerOf returns a buffer with n operations.
+func layerOf(version uint64, n int, op func(i int) store.BatchOp) layer {
+	var data []byte
+	for i := range n {
+		data = appendOp(data, op(i))
+	}
+	return newBuffer(version, data).add(0, len(data))
+}
+
+// homes returns a buffer with the next n entries of a hundred home timelines.
+func homes(version uint64, n int) layer {
+	return layerOf(version, n, func(i int) store.BatchOp {
+		i += int(version-1) * n
+		return store.BatchOp{Key: fmt.Appendf(nil, "d%03d%026d/%026d", i%100, i%100*7919, i/100*104729), Value: fmt.Appendf(nil, "%022d", i/25)}
+	})
+}
 
 // smallTree opens a Badger in which some kilobytes fill several levels.
 func smallTree(t *testing.T, dir string) *badger.DB {
@@ -99,7 +117,7 @@ func TestCompactionsKeepWhatViewsSeeAndInTheEndNothingElse(t *testing.T) {
 			last := uint64(len(versions))
 			must(t, move(db, layerOf(last, 1000, func(i int) store.BatchOp { return store.BatchOp{Key: fmt.Append(nil, i), Delete: true} })))
 			for level := range db.Opts().MaxLevels - 1 {
-				for len(tablesOf(db, level)) > 0 {
+				for len(workaround.Tables(db, level)) > 0 {
 					compactLevel(t, db, level, last)
 				}
 			}
@@ -114,7 +132,7 @@ func TestCompactionsKeepWhatViewsSeeAndInTheEndNothingElse(t *testing.T) {
 func checkLevels(t *testing.T, db *badger.DB) (used int) {
 	t.Helper()
 	for level := 1; level < db.Opts().MaxLevels; level++ {
-		tables := tablesOf(db, level)
+		tables := workaround.Tables(db, level)
 		used += min(len(tables), 1)
 		for i := 1; i < len(tables); i++ {
 			if end, next := y.ParseKey(tables[i-1].Biggest()), y.ParseKey(tables[i].Smallest()); bytes.Compare(end, next) >= 0 {
@@ -146,16 +164,17 @@ func TestACompactionThatIsStoppedOrKilledLosesNothing(t *testing.T) {
 	if _, err := plan(db, 0).write(6, stopped); !errors.Is(err, errStopped) {
 		t.Errorf("stopped with %v", err)
 	}
-	must(t, os.Mkdir(table.NewFilename(reserveFileID(levelsOf(db))+3, dir), 0o700))
+	last, _ := table.ParseFileID(before[len(before)-1])
+	must(t, os.Mkdir(table.NewFilename(last+2, dir), 0o700))
 	if _, err := plan(db, 0).write(6, nil); !errors.Is(err, os.ErrExist) || len(tableFiles(t, dir)) != len(before)+1 {
-		t.Errorf("without its third table: %v; had %v, has %v", err, before, tableFiles(t, dir))
+		t.Errorf("without its second table: %v; had %v, has %v", err, before, tableFiles(t, dir))
 	}
 
 	c := plan(db, 0)
 	tables, err := c.write(6, nil)
 	must(t, err)
 	written := copyOf(t, dir)
-	for _, old := range slices.Concat(c.upper, c.lower) {
+	for _, old := range slices.Concat(c.Upper, c.Lower) {
 		old.IncrRef() // as by a reader
 		defer old.DecrRef()
 	}
@@ -171,16 +190,16 @@ func TestADeletionStaysWhileADeeperLevelHasItsRow(t *testing.T) {
 	t.Parallel()
 	db := smallTree(t, t.TempDir())
 	place := func(level int, version uint64, flag byte, keys ...string) {
-		made, err := createTable(db, func(b *builder) {
+		made, err := workaround.CreateTable(db, func(b *table.Builder) {
 			for _, key := range keys {
-				b.add(y.KeyWithTs(stored([]byte(key)), version), []byte{flag, 0, 0}, nil)
+				b.Add(y.KeyWithTs(stored([]byte(key)), version), y.ValueStruct{Meta: flag}, 0)
 			}
 		})
 		must(t, err)
-		must(t, (&compaction{badger: db, to: level}).install([]*table.Table{made}))
+		must(t, workaround.Replace(db, workaround.Change{To: level}, []*table.Table{made}))
 	}
 	place(6, 1, 0, "a")
-	place(5, 2, deletion, "a", "z")
+	place(5, 2, workaround.Deletion, "a", "z")
 	place(4, 3, 0, "m") // shares no key with level 6
 	compactLevel(t, db, 4, 3)
 	if got := rowsAt(t, db, 3); !maps.Equal(got, model{"m": ""}) {
@@ -211,12 +230,12 @@ func TestANewTableSpansFewOfTheNextLevelAndEndsWithOne(t *testing.T) {
 		compactLevel(t, db, 0, 1)
 		every(2, step)
 		c := plan(db, 0)
-		c.to, c.lower, c.below, c.bottom = 5, nil, tablesOf(db, 6), false
+		c.To, c.Lower, c.below, c.bottom = 5, nil, workaround.Tables(db, 6), false
 		tables, err := c.write(2, nil)
 		must(t, err)
 		var before []*table.Table
 		for _, made := range tables {
-			under := among(tablesOf(db, 6), []*table.Table{made})
+			under := among(workaround.Tables(db, 6), []*table.Table{made})
 			if len(under) > maxOverlap {
 				t.Errorf("%q to %q spans %d tables", made.Smallest(), made.Biggest(), len(under))
 			}
@@ -250,9 +269,9 @@ func TestARowIsRewrittenFewTimesOnItsWayDown(t *testing.T) {
 		for level, due := fullestLevel(db); due; level, due = fullestLevel(db) {
 			c := plan(db, level)
 			if level == 0 {
-				moved += size(c.upper)
-			} else if len(c.upper) > maxOverlap || len(c.upper) > 1 && len(c.lower) > maxOverlap {
-				t.Errorf("%d tables are merged into %d", len(c.upper), len(c.lower))
+				moved += size(c.Upper)
+			} else if len(c.Upper) > maxOverlap || len(c.Upper) > 1 && len(c.Lower) > maxOverlap {
+				t.Errorf("%d tables are merged into %d", len(c.Upper), len(c.Lower))
 			}
 			tables, err := c.write(version, nil)
 			must(t, err)
@@ -295,7 +314,7 @@ func TestAMoveWaitsForRoomUnlessTheEngineCloses(t *testing.T) {
 		}
 		db.workers.Go(db.compactor.run)
 		db.compactor.awaitRoom()
-		if n := len(tablesOf(db.badger, 0)); (n == mostLevel0) != closed {
+		if n := len(workaround.Tables(db.badger, 0)); (n == mostLevel0) != closed {
 			t.Errorf("closed %v: went on with %d tables in level 0", closed, n)
 		}
 		end()
@@ -405,5 +424,21 @@ func BenchmarkCompaction(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func BenchmarkTable(b *testing.B) {
+	db, err := badger.OpenManaged(badgerOptions(Config{Dir: b.TempDir()}).WithLogger(nil))
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer db.Close()
+	l := homes(1, 130_000)
+	b.ReportAllocs()
+	for b.Loop() {
+		t, err := workaround.CreateTable(db, l.fill)
+		if err != nil || t.DecrRef() != nil {
+			b.Fatal(err)
+		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 const (
@@ -73,7 +75,7 @@ func (c *compactor) tell(ended bool) {
 // adjust sets the brake by the size of level 0. The caller holds mu.
 func (c *compactor) adjust() {
 	limit := rate.Inf
-	if over := min(len(tablesOf(c.db.badger, 0)), mostLevel0) - slowLevel0; over >= 0 && !c.ended {
+	if over := min(len(workaround.Tables(c.db.badger, 0)), mostLevel0) - slowLevel0; over >= 0 && !c.ended {
 		limit = rate.Limit(int(slowBytes) >> over)
 		if c.brake.Limit() == rate.Inf {
 			c.db.log.Warn("writes are slowed until compaction has caught up", "dir", c.db.dir, "do", "if that recurs, add nodes or use faster disks")
@@ -92,7 +94,7 @@ func (c *compactor) pace(bytes int) {
 func (c *compactor) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.ended && len(tablesOf(c.db.badger, 0)) >= mostLevel0 {
+	for !c.ended && len(workaround.Tables(c.db.badger, 0)) >= mostLevel0 {
 		c.drained.Wait()
 	}
 }

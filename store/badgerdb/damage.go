@@ -3,9 +3,10 @@ package badgerdb
 import (
 	"errors"
 	"fmt"
-	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 // ErrDamaged is wrapped by the errors about files whose content has changed since it was
@@ -18,13 +19,6 @@ var ErrDamaged = errors.New("the data directory is damaged")
 // empty directory.
 const remedy = "move it away and start again with --join and the gossip address of another node: " +
 	"the node comes back empty and copies its data from the others; one that has no others needs a backup (grapevine restore)"
-
-// isDamage reports whether an error of reading or checking a file is about its content. An error of
-// the operating system, such as a lack of descriptors or a failed read, says nothing about that.
-func isDamage(err error) bool {
-	var system syscall.Errno
-	return err != nil && !errors.As(err, &system)
-}
 
 // harm returns why the engine refuses reads, nil if it does not.
 func (db *DB) harm() error {
@@ -41,7 +35,7 @@ func (db *DB) harm() error {
 func (db *DB) damage(cause error) error {
 	db.harmed.Do(func() {
 		for _, t := range db.allTables() {
-			if err := db.verify(t); isDamage(err) {
+			if err := db.verify(t); workaround.IsDamage(err) {
 				db.refuseAll(fmt.Errorf("badgerdb: %s: %w; %s: %w", db.dir, ErrDamaged, remedy, err))
 				return
 			} else if err != nil {

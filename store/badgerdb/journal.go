@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"grapevine/store"
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 // A journal is the copy of a buffer on disk: a sequence of records, one for each sync. A record
@@ -159,7 +160,7 @@ func readJournals(dir string, after uint64) (layers []layer, err error) {
 		if end, whole := recordEnd(data, 0); whole && end == journalStart {
 			buffers = append(buffers, newBuffer(binary.BigEndian.Uint64(data[recordHeader:]), data))
 		} else if !zeros(data) {
-			return nil, fmt.Errorf("%s: %w", journalName(turn), errFile)
+			return nil, fmt.Errorf("%s: %w", journalName(turn), workaround.ErrCorrupt)
 		}
 	}
 	buffers = slices.DeleteFunc(buffers, func(b *buffer) bool { return b.version <= after })

@@ -11,6 +11,8 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
+
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 // memTable is the size of Badger's memory table, in bytes. It stays empty, but a directory of
@@ -19,7 +21,7 @@ const memTable = 8 << 20
 
 // openBadger opens Badger in managed mode: each buffer becomes a version.
 func openBadger(cfg Config) (*badger.DB, error) {
-	if err := preflight(cfg.Dir, func(version uint64) (bool, error) { return hasJournal(cfg.Dir, version) }); err != nil {
+	if err := workaround.Preflight(cfg.Dir, func(version uint64) (bool, error) { return hasJournal(cfg.Dir, version) }); err != nil {
 		return nil, explain(cfg.Dir, err)
 	}
 	logs, _ := fs.Glob(os.DirFS(cfg.Dir), "*.mem") // the pattern is valid
@@ -63,9 +65,9 @@ func badgerOptions(cfg Config) badger.Options {
 // explain adds what to do to an error of the preflight or of recovery.
 func explain(dir string, err error) error {
 	switch {
-	case errors.Is(err, errLocked):
+	case errors.Is(err, workaround.ErrLocked):
 		return fmt.Errorf("badgerdb: open %s: another process%s uses this data directory; stop it, or give this node a directory of its own", dir, holder(dir))
-	case isDamage(err):
+	case workaround.IsDamage(err):
 		return fmt.Errorf("badgerdb: open %s: %w; %s: %w", dir, ErrDamaged, remedy, err)
 	}
 	return fmt.Errorf("badgerdb: open %s: %w", dir, err)

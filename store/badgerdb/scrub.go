@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/dgraph-io/badger/v4/table"
+
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 const (
@@ -38,7 +40,7 @@ func (db *DB) runScrub(every time.Duration, stop <-chan struct{}) {
 // scrub verifies every table once. It returns false if the scrubs should end.
 func (db *DB) scrub(stop <-chan struct{}) bool {
 	for _, t := range db.allTables() {
-		if err := db.verify(t); isDamage(err) {
+		if err := db.verify(t); workaround.IsDamage(err) {
 			_ = db.damage(err) // Err returns it
 			return false
 		} else if err != nil {
@@ -56,14 +58,14 @@ func (db *DB) scrub(stop <-chan struct{}) bool {
 // allTables returns the tables of all levels. A compaction may remove any of them at any time.
 func (db *DB) allTables() (tables []*table.Table) {
 	for level := range db.badger.Opts().MaxLevels {
-		tables = append(tables, tablesOf(db.badger, level)...)
+		tables = append(tables, workaround.Tables(db.badger, level)...)
 	}
 	return tables
 }
 
 // verify checks the file of a table. Badger empties that file after a compaction, which is no error.
 func (db *DB) verify(t *table.Table) error {
-	_, err := verifyTable(db.dir, t.ID(), t.CompressionType())
+	_, err := workaround.VerifyTable(db.dir, t.ID(), t.CompressionType())
 	if err != nil && !slices.Contains(db.allTables(), t) {
 		return nil
 	}

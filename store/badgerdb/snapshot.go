@@ -4,6 +4,8 @@ import (
 	"bytes"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"grapevine/store/badgerdb/internal/workaround"
 )
 
 // snapshot reads the buffers and, below them, Badger.
@@ -54,7 +56,7 @@ func (s *snapshot) read(key []byte) (value []byte, ok bool, err error) {
 	it := s.below().NewKeyIterator(k, badger.IteratorOptions{})
 	defer it.Close()
 	it.Seek(k)
-	if err := unread(it); err != nil {
+	if err := workaround.IteratorError(it); err != nil {
 		return nil, false, s.db.damage(err)
 	}
 	// Valid compares the whole key for such an iterator too, but Badger does not document
@@ -132,7 +134,7 @@ func (s *snapshot) scan(prefix, from []byte, reverse bool, fn func(key, value []
 		}
 	}
 	// Check this even if fn ended the scan: rows may be missing among those it received.
-	if err := unread(it); err != nil {
+	if err := workaround.IteratorError(it); err != nil {
 		return s.db.damage(err)
 	}
 	return nil

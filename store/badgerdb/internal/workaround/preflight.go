@@ -1,4 +1,4 @@
-package badgerdb
+package workaround
 
 import (
 	"bytes"
@@ -19,20 +19,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// errLocked is returned by preflight for a directory that is in use.
-var errLocked = errors.New("the directory is locked")
+// ErrLocked is returned by Preflight for a directory that is in use.
+var ErrLocked = errors.New("the directory is locked")
 
-// preflight looks for damage on which Badger would crash, or which it would take for the
+// Preflight looks for damage on which Badger would crash, or which it would take for the
 // remains of a crash and delete. It repairs the remains of a crash that Badger would refuse.
 // journaled reports whether a version can be recovered without its table.
-func preflight(dir string, journaled func(version uint64) (bool, error)) error {
+func Preflight(dir string, journaled func(version uint64) (bool, error)) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
 	defer d.Close() // which unlocks
 	if err := unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
-		return errLocked
+		return ErrLocked
 	} else if err != nil {
 		return fmt.Errorf("lock the directory: %w", err)
 	}
@@ -110,7 +110,7 @@ func verifyLogs(dir string, names []string) (newest uint64, err error) {
 // followed by a text that would be encrypted if there were a key.
 func verifyRegistry(b []byte) error {
 	if !bytes.HasPrefix(b[min(16, len(b)):], []byte("Hello Badger")) {
-		return errFile
+		return ErrCorrupt
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func verifyRegistry(b []byte) error {
 // verifyHeader checks that the first 8 bytes of a log name no encryption key.
 func verifyHeader(b []byte) error {
 	if !bytes.HasPrefix(b, make([]byte, 8)) {
-		return errFile
+		return ErrCorrupt
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package badgerdb
+package workaround
 
 import (
 	"bytes"
@@ -35,7 +35,7 @@ func readManifest(dir string) (manifest, error) {
 		return manifest{}, err
 	}
 	if !bytes.HasPrefix(b, []byte(manifestMagic)) {
-		return manifest{}, fmt.Errorf("%s: %w", badger.ManifestFilename, errFile)
+		return manifest{}, fmt.Errorf("%s: %w", badger.ManifestFilename, ErrCorrupt)
 	}
 	m := manifest{tables: map[uint64]options.CompressionType{}, end: len(manifestMagic)}
 	for body, ok := manifestRecord(b[m.end:]); ok; body, ok = manifestRecord(b[m.end:]) {
@@ -80,8 +80,8 @@ func (m manifest) verifyUnlisted(dir string, names []string, newest uint64, jour
 		if _, listed := m.tables[id]; listed || !ok {
 			continue
 		}
-		version, err := verifyTable(dir, id, options.Snappy)
-		if isDamage(err) || err == nil && version <= newest { // unfinished, or of a compaction
+		version, err := VerifyTable(dir, id, options.Snappy)
+		if IsDamage(err) || err == nil && version <= newest { // unfinished, or of a compaction
 			continue
 		}
 		if err == nil {

@@ -1,4 +1,4 @@
-package badgerdb
+package workaround
 
 import (
 	"os"
@@ -13,16 +13,14 @@ func TestBadgerDeclaresWhatIsLinkedAsItIsCalled(t *testing.T) {
 	for declaration, linked := range map[string]any{
 		"func buildTableOptions(db *DB) table.Options {":                                             buildTableOptions,
 		"func (s *levelsController) reserveFileID() uint64 {":                                        reserveFileID,
-		"func (s *levelsController) addLevel0Table(t *table.Table) error {":                          addLevel0Table,
 		"func (mf *manifestFile) addChanges(changesParam []*pb.ManifestChange, opt Options) error {": addChanges,
 		"func (s *levelHandler) replaceTables(toDel, toAdd []*table.Table) error {":                  replaceTables,
-		"func (s *levelHandler) deleteTables(toDel []*table.Table) error {":                          deleteTables,
 	} {
 		pc := reflect.ValueOf(linked).Pointer()
 		file, _ := runtime.FuncForPC(pc).FileLine(pc)
 		source, err := os.ReadFile(file)
 		if must(t, err); !strings.Contains(string(source), declaration) {
-			t.Errorf("%s lacks %q; compare move and install with Badger's handleMemTableFlush and runCompactDef", file, declaration)
+			t.Errorf("%s lacks %q; compare Replace with Badger's runCompactDef", file, declaration)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package badgerdb
+package workaround
 
 import (
 	"errors"
@@ -23,6 +23,7 @@ var (
 	concatParts  = fieldOf[table.ConcatIterator]("iters")
 	tableError   = fieldOf[table.Iterator]("err")
 
+	rootType   = reflect.TypeFor[badger.Iterator]()
 	mergeType  = reflect.TypeFor[table.MergeIterator]()
 	concatType = reflect.TypeFor[table.ConcatIterator]()
 	tableType  = reflect.TypeFor[table.Iterator]()
@@ -43,13 +44,11 @@ func fieldOf[T any](path ...string) []int {
 	return index
 }
 
-// unread returns the error that prevented an iterator from reading all its rows, nil if
-// there was none.
-func unread(it *badger.Iterator) error {
-	return unreadBelow(reflect.ValueOf(it).Elem().FieldByIndex(rootIterator))
-}
+// IteratorError returns the error that kept an iterator of Badger or of its package table from
+// reading all its rows, nil if there was none.
+func IteratorError(it any) error { return firstError(reflect.ValueOf(it)) }
 
-func unreadBelow(v reflect.Value) error {
+func firstError(v reflect.Value) error {
 	for v.Kind() == reflect.Interface || v.Kind() == reflect.Pointer {
 		if v.IsNil() {
 			return nil
@@ -57,15 +56,17 @@ func unreadBelow(v reflect.Value) error {
 		v = v.Elem()
 	}
 	switch v.Type() {
+	case rootType:
+		return firstError(v.FieldByIndex(rootIterator))
 	case mergeType:
-		if err := unreadBelow(v.FieldByIndex(mergeLeft)); err != nil {
+		if err := firstError(v.FieldByIndex(mergeLeft)); err != nil {
 			return err
 		}
-		return unreadBelow(v.FieldByIndex(mergeRight))
+		return firstError(v.FieldByIndex(mergeRight))
 	case concatType:
 		parts := v.FieldByIndex(concatParts)
 		for i := range parts.Len() {
-			if err := unreadBelow(parts.Index(i)); err != nil {
+			if err := firstError(parts.Index(i)); err != nil {
 				return err
 			}
 		}
