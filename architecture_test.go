@@ -62,7 +62,7 @@ var boundaries = []boundary{
 		"memberlist stays behind p2p.Members, or liveness could not be simulated"},
 	{"github.com/dgraph-io/...", []string{"store/badgerdb", "store/badgerdb/internal/workaround", "testnet/internal/bench"}, false,
 		"Badger stays behind store.Engine; the benchmark measures it bare as its baseline"},
-	{"github.com/tidwall/btree", []string{"store/memdb"}, false,
+	{"github.com/tidwall/btree", []string{"store/memdb", "store/badgerdb"}, false,
 		"an ordered map of one's own beside an engine would be a second copy of the truth"},
 	{"github.com/blevesearch/...", []string{"services/search/segments"}, false,
 		"a test compares with bleve's ranking; what ranks must be ours to be the same on all nodes"},

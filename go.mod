@@ -45,7 +45,7 @@ require (
 	github.com/rogpeppe/go-internal v1.16.0 // testscript: CLI tests that double as the manual
 	github.com/schollz/progressbar/v3 v3.19.1 // progress of the testnet
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations where nothing is left to chance
-	github.com/tidwall/btree v1.8.2 // the ordered map of the memory engine, with cheap snapshots
+	github.com/tidwall/btree v1.8.2 // the ordered maps of the memory engine and of the disk engine's buffers
 	github.com/tink-crypto/tink-go/v2 v2.9.0 // AES-SIV: cursors that tell nothing
 	github.com/valyala/fasthttp v1.73.0 // what fiber's requests are made of; the benchmark's cheap reader of replies
 	github.com/versity/versitygw v1.8.0 // the protocol of S3: signatures, policies, replies
