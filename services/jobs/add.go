@@ -120,8 +120,17 @@ func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
 func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember) ([]social.Job, error) {
 	user, queue := b.who.User, b.jobs[0].Queue
 	existing := make([]social.Job, len(b.jobs))
+	// An earlier release reads the time of a job from its id, and so does the report on a held post.
+	derived := b.once.Key != "" && queue != social.HeldQueue && !s.cfg.Upgrading()
 	for range addTries {
-		records := s.records(b, s.now(ctx, b.who))
+		began, now := time.Now(), s.now(ctx, b.who)
+		var lead time.Duration
+		if derived {
+			// A derived id sorts first in its millisecond. To stay between the client's jobs before and
+			// after it, the job takes the next millisecond, and the reply waits until that has begun.
+			lead = now.Truncate(time.Millisecond).Add(time.Millisecond).Sub(now)
+		}
+		records := b.records(now.Add(lead), derived)
 		jobs, write, made := b.write(records, existing)
 		ids := make([]string, len(jobs))
 		for i, j := range jobs {
@@ -134,6 +143,7 @@ func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember)
 		switch {
 		case err == nil:
 			s.events.WithLabelValues(added).Add(float64(made))
+			time.Sleep(lead - time.Since(began))
 			return jobs, nil
 		case errors.Is(err, store.ErrNotFound):
 			err = s.open(ctx, user, queue)
@@ -148,10 +158,8 @@ func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember)
 }
 
 // records returns the jobs of a batch as they are stored. Their ids ascend.
-func (s *Service) records(b batch, now time.Time) []schema.JobRecord {
+func (b batch) records(now time.Time, derived bool) []schema.JobRecord {
 	slot, _ := social.SlotOf(b.who.User)
-	// An earlier release reads the time of a job from its id, and so does the report on a held post.
-	derived := b.once.Key != "" && b.jobs[0].Queue != social.HeldQueue && !s.cfg.Upgrading()
 	records, ids := make([]schema.JobRecord, len(b.jobs)), make([]string, len(b.jobs))
 	for i := range ids {
 		ids[i] = social.OrderedID(slot, now)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,6 +71,22 @@ func TestEveryNodeDerivesTheSameIDFromAnIdempotencyKey(t *testing.T) {
 		if w.add("two", once("other")).ID == made.ID {
 			t.Error("two keys have one id")
 		}
+	})
+}
+
+func TestJobsWithAndWithoutAnIdempotencyKeyKeepTheirOrderWithinAMillisecond(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		want := strings.Fields("a b key-c key-d key-e f key-g h key-i key-j")
+		for _, text := range want {
+			time.Sleep(10 * time.Microsecond)
+			if strings.HasPrefix(text, "key") {
+				w.add(text, once(text))
+			} else {
+				w.add(text)
+			}
+		}
+		synctest.Wait()
+		w.gets(want...)
 	})
 }
 
