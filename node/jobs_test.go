@@ -307,7 +307,7 @@ func (s *simulation) refusesElsewhere(worker *account) {
 			switch schemes := fmt.Sprint(op.Security); {
 			case strings.Contains(schemes, "worker"):
 				taking = append(taking, op.OperationID)
-			case schemes != "[map[]]":
+			case strings.Contains(schemes, "account") || !strings.Contains(schemes, "map[]"): // the others are public
 				s.transfer(http.StatusUnauthorized, 0, worker, strings.ToUpper(method), regexp.MustCompile(`{.*?}`).ReplaceAllString(path, "a.b"), nil)
 			}
 		}

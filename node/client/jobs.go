@@ -44,7 +44,7 @@ type FailJob struct {
 	Lease   string `json:"lease" maxLength:"64"`
 	Error   string `json:"error,omitempty" doc:"What went wrong, for people. The first 1,000 bytes are kept."`
 	RetryIn *int   `json:"retry_in,omitempty" minimum:"0" maximum:"31622400" doc:"Seconds until it is due again; by default longer after each attempt."`
-	NoRetry bool   `json:"no_retry,omitempty" doc:"The job is dead at once, however many attempts it has left."`
+	NoRetry bool   `json:"no_retry,omitempty" doc:"The job is dead at once, however many attempts it has left and whatever retry_in says."`
 }
 
 // SnoozeJob is the body of POST /v1/jobs/{id}/snooze.

@@ -115,8 +115,8 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			j, err := c.SnoozeJob(ctx, postID, client.SnoozeJob{Lease: "1.x", Seconds: 60})
 			return got(err, j.RunAt.Equal(madeAt.Add(time.Minute)))
 		},
-		"PauseQueue":    func() error { return got(c.PauseQueue(ctx, "thumbnails"), w.refs[1] == "paused") },
-		"ResumeQueue":   func() error { return got(c.ResumeQueue(ctx, "thumbnails"), w.refs[1] == "resumed") },
+		"PauseQueue":    func() error { return got(c.PauseQueue(ctx, "thumbnails"), w.refs[0] == "thumbnails") },
+		"ResumeQueue":   func() error { return got(c.ResumeQueue(ctx, "thumbnails"), w.refs[0] == "thumbnails") },
 		"RetryDeadJobs": func() error { n, err := c.RetryDeadJobs(ctx, "thumbnails"); return got(err, n == 4) },
 		"CreateWorkerToken": func() error {
 			made, err := c.CreateWorkerToken(ctx, "thumbnails", client.NewWorkerToken{Description: "farm", Once: "once"})
@@ -135,7 +135,8 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"FailJob": func() error {
 			soon := 0
 			j, err := c.FailJob(ctx, postID, client.FailJob{Lease: "1.x", Error: "no", RetryIn: &soon})
-			return got(err, j.Error == "no0s")
+			dead, final := c.FailJob(ctx, postID, client.FailJob{Lease: "1.x", NoRetry: true})
+			return got(errors.Join(err, final), j.Error == "no0s" && dead.State == social.JobDead)
 		},
 		"ExtendJob": func() error {
 			j, err := c.ExtendJob(ctx, postID, client.ExtendJob{Lease: "1.x", Seconds: 5})

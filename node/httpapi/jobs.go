@@ -157,9 +157,6 @@ func (a *api) jobRoutes() {
 		JobInput
 		Body client.FailJob
 	}) (*jobReply, error) {
-		if in.Body.NoRetry && in.Body.RetryIn != nil {
-			return nil, social.InvalidField("retry_in", "contradicts no_retry; send one of them")
-		}
 		if in.Body.NoRetry {
 			j, err := a.Jobs.GiveUp(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Error)
 			return &jobReply{j}, err

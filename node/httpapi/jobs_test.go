@@ -43,11 +43,11 @@ func (f fakeJobs) Snooze(ctx context.Context, who social.Identity, id, lease str
 }
 
 func (f fakeJobs) Pause(ctx context.Context, who social.Identity, queue string) error {
-	return f.named(queue, "paused").write(ctx, who)
+	return f.named(queue).write(ctx, who)
 }
 
 func (f fakeJobs) Resume(ctx context.Context, who social.Identity, queue string) error {
-	return f.named(queue, "resumed").write(ctx, who)
+	return f.named(queue).write(ctx, who)
 }
 
 func (f fakeJobs) RetryDead(ctx context.Context, who social.Identity, queue, cursor string) (social.RetriedJobs, error) {
