@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -194,12 +195,13 @@ func (g *Gateway) verifyLink(stream bool) fiber.Handler {
 			signed.Header.Add(string(name), string(value))
 		}
 		signed.Header.Set("Date", expires)
-		query := at.Query()
-		for name, values := range query {
-			if strings.HasPrefix(strings.ToLower(name), "x-amz-") {
-				signed.Header[http.CanonicalHeaderKey(name)] = values
+		inQuery := http.Header{} // with the values of all spellings of a name, since any of them may take effect
+		for name, value := range ctx.Request().URI().QueryArgs().All() {
+			if strings.HasPrefix(strings.ToLower(string(name)), "x-amz-") {
+				inQuery.Add(string(name), string(value))
 			}
 		}
+		maps.Copy(signed.Header, inQuery)
 		want := signer.SignV2(signed, access, account.Secret, false).Header.Get("Authorization")
 		if !hmac.Equal([]byte(want), []byte("AWS "+access+":"+signature)) {
 			return s3err.GetSignatureDoesNotMatchErr(access, "", signature, "", "", "")

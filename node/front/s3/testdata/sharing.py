@@ -69,6 +69,14 @@ for name, statement in {
 }.items():
     assert name in refused('MalformedPolicy', policy, statement)['Message']
 
+# A presigned URL publishes only if it was signed to.
+for acl, more, status in (('private', '&X-AMZ-ACL=public-read', 403), ('public-read', '', 200)) * 5:
+    url = urllib.parse.urlsplit(client(signature_version='s3').generate_presigned_url('put_object', dict(Bucket='open', Key='k', ACL=acl)))
+    c = http.client.HTTPConnection(url.netloc)
+    c.request('PUT', f'{url.path}?{url.query}{more}', b'x')
+    assert c.getresponse().status == status, acl
+assert public(Bucket='open', Key='k')
+
 
 def post(fields, content=b'content', after={'submit': 'Upload'}, headers={}, short=0):
     field = lambda name, value, more='': f'--b\r\nContent-Disposition: form-data; name="{name}"{more}\r\n\r\n'.encode() + value + b'\r\n'
