@@ -200,6 +200,8 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 		"text": "#tea for @bob", "content_warning": "hot", "sensitive": true, "quote": theirs,
 		"media": []string{do(ada, "POST", "/v1/media?description=dark", picture.String())},
 	})
+	const wav = "RIFF\x2c\x01\x00\x00WAVEfmt \x10\x00\x00\x00\x01\x00\x01\x00\x40\x1f\x00\x00\x40\x1f\x00\x00\x01\x00\x08\x00data\x08\x01\x00\x00" // 264 samples
+	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", wav+strings.Repeat("\x80", 264))}})
 	do(ada, "PATCH", "/v1/posts/"+first, object{"text": "more #tea for @bob"})
 	do(ada, "PUT", "/v1/posts/"+first+"/pin", "")
 	question := object{"options": []string{"green", "black"}, "multiple": true, "ends_at": time.Now().Add(time.Hour)}

@@ -2,6 +2,7 @@ package tables
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"grapevine/services/social"
@@ -89,17 +90,18 @@ var all = []*Table{
 			{Name: "position", Kind: Integer, Doc: "From 0."},
 			{Name: "type", Kind: Text, Doc: "The media type, such as image/jpeg."},
 			{Name: "size", Kind: Integer, Doc: "In bytes."},
-			{Name: "width", Kind: Integer, Optional: true, Doc: "In pixels, of a picture."},
+			{Name: "width", Kind: Integer, Optional: true, Doc: "In pixels, of a picture or video."},
 			{Name: "height", Kind: Integer, Optional: true},
 			{Name: "url", Kind: Text, Doc: "A path on any node."},
 			{Name: "description", Kind: Text},
 			{Name: "preview_url", Kind: Text, Optional: true, Doc: "A path on any node."},
 			{Name: "blurhash", Kind: Text, Optional: true},
+			{Name: "duration_ms", Kind: Integer, Optional: true, Doc: "In milliseconds, of a video or sound."},
 		},
 		rows: of(func(p *social.Post) (rows [][]any) {
 			for i, m := range p.Media {
 				rows = append(rows, []any{p.ID, m.ID, int64(i), m.Type, m.Size, positive(m.Width), positive(m.Height), m.URL, m.Description,
-					optional(m.PreviewURL), optional(m.BlurHash)})
+					optional(m.PreviewURL), optional(m.BlurHash), positive(int(math.Round(m.Duration * 1000)))})
 			}
 			return rows
 		}),
