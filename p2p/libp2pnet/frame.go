@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"time"
 
 	"grapevine/p2p"
@@ -124,17 +123,19 @@ func readHeader(r *bufio.Reader) (f frame, size int, err error) {
 	return f, int(announced), err
 }
 
-// readPayload reads exactly size bytes. It allocates memory as they arrive, so that a
-// peer that announces a large payload and sends little costs little memory.
+// readPayload reads exactly size bytes. It allocates a large payload only once its beginning has
+// arrived, so that a peer that announces one and sends little costs little memory.
 func readPayload(r io.Reader, size int) ([]byte, error) {
-	payload := make([]byte, 0, min(size, readStep))
-	for len(payload) < size {
-		have := len(payload)
-		step := min(size-have, max(have, readStep))
-		payload = slices.Grow(payload, step)[:have+step]
-		if _, err := io.ReadFull(r, payload[have:]); err != nil {
-			return nil, err
-		}
+	first := make([]byte, min(size, readStep))
+	if _, err := io.ReadFull(r, first); err != nil {
+		return nil, err
+	}
+	if size == len(first) {
+		return first, nil
+	}
+	payload := make([]byte, size)
+	if _, err := io.ReadFull(r, payload[copy(payload, first):]); err != nil {
+		return nil, err
 	}
 	return payload, nil
 }

@@ -28,6 +28,7 @@ var errStreamLost = errors.New("stream lost")
 type outbox struct {
 	traffic traffic
 	calls   atomic.Int32 // under way on the stream
+	large   sync.Pool    // of *[]byte: written batches beyond maxSpare, as blocks of files make them
 
 	mu      sync.Mutex
 	queued  []byte
@@ -78,6 +79,11 @@ func (o *outbox) tryPut(f frame) (<-chan struct{}, error) {
 		o.waiting = true
 		return o.space, nil
 	}
+	if f.size() > maxSpare && cap(o.queued) <= maxSpare {
+		if b, ok := o.large.Get().(*[]byte); ok {
+			o.queued = append((*b)[:0], o.queued...)
+		}
+	}
 	o.queued = appendFrame(o.queued, f)
 	o.frames++
 	select {
@@ -123,6 +129,9 @@ func (o *outbox) drain(w io.Writer) error {
 			return err
 		}
 		o.traffic.noteSent(frames, len(batch))
+		if cap(batch) > maxSpare {
+			o.large.Put(new(batch))
+		}
 	}
 }
 
