@@ -16,7 +16,7 @@ import (
 // reading a change log. Tests in the package itself may also import its own layer; tests
 // in package x_test may import any layer.
 var layers = [][]string{
-	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/workerpool", "services/platform/ratelimit"},
+	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit"},
 	1: {"store", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/storetest", "store/archive"},
 	3: {"store/replica", "store/depot", "store/blocks", "services/platform/schema", "services/platform/cache", "services/platform/scatter", "services/platform/logtail"},

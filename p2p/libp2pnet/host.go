@@ -15,7 +15,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"grapevine/p2p"
-	"grapevine/services/platform/workerpool"
 )
 
 // warnInterval is the minimum time between two warnings that peers can cause.
@@ -40,7 +39,7 @@ type Host struct {
 
 	ctx    context.Context // ends when Close is called
 	cancel context.CancelFunc
-	wg     *workerpool.Crew // all goroutines and running handlers; see enter
+	wg     sync.WaitGroup // all goroutines and running handlers; see enter
 
 	mu       sync.RWMutex
 	closed   bool
@@ -70,7 +69,6 @@ func New(ctx context.Context, cfg Config) (*Host, error) {
 		cfg:        cfg,
 		log:        cfg.Log,
 		metrics:    newMetrics(cfg.Metrics),
-		wg:         workerpool.New(),
 		handlers:   map[string]p2p.Handler{},
 		remotes:    map[p2p.NodeID]*remote{},
 		inbound:    map[inboundKey]*inbound{},
@@ -132,6 +130,6 @@ func (h *Host) spawn(f func()) bool {
 		return false
 	}
 	defer h.wg.Done()
-	h.wg.Run(h.ctx, f)
+	h.wg.Go(f)
 	return true
 }

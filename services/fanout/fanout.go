@@ -15,7 +15,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/services/platform/workerpool"
 	"grapevine/store"
 )
 
@@ -138,9 +137,9 @@ type Worker struct {
 	hooks       operators
 	readerships *readerships
 	metrics     *metrics
-	slots       chan struct{}    // one per partition worked on
-	lanes       *workerpool.Crew // goroutines of lanes and of the review, which Run waits for
-	unsaved     bool             // the cursor could not be saved last time
+	slots       chan struct{}  // one per partition worked on
+	lanes       sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
+	unsaved     bool           // the cursor could not be saved last time
 	pace        pace
 
 	mu       sync.Mutex
@@ -158,7 +157,6 @@ func New(cfg Config) *Worker {
 	w := &Worker{
 		cfg:         cfg,
 		slots:       make(chan struct{}, cfg.InFlight),
-		lanes:       workerpool.New(),
 		readerships: newReaderships(cfg),
 		backlog:     newBacklog(),
 		queues:      map[laneID]*lane{},

@@ -180,7 +180,7 @@ func (w *Worker) enqueue(ctx context.Context, it *item) {
 	if l == nil {
 		l = &lane{id: id}
 		w.queues[id] = l
-		w.lanes.Run(ctx, func() { w.runLane(ctx, l) })
+		w.lanes.Go(func() { w.runLane(ctx, l) })
 	}
 	l.queue = append(l.queue, it)
 }

@@ -74,7 +74,7 @@ func (s *Store) spawn(fn func()) {
 	s.submitting.RLock()
 	defer s.submitting.RUnlock()
 	if s.ctx.Err() == nil { // the applier still runs, so Close still waits for s.done
-		s.done.Run(s.ctx, fn)
+		s.done.Go(fn)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"grapevine/p2p"
-	"grapevine/services/platform/workerpool"
 )
 
 // halfReachable is a transport that cannot open a connection to one peer.
@@ -33,7 +32,7 @@ func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, messag
 func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
-		s := &Store{cfg: Config{Transport: halfReachable{dark: "dark", sent: sent}}, log: slog.New(slog.DiscardHandler), done: workerpool.New()}
+		s := &Store{cfg: Config{Transport: halfReachable{dark: "dark", sent: sent}}, log: slog.New(slog.DiscardHandler)}
 		s.acks, s.couriers.queues, s.couriers.detours = acks{}, map[p2p.NodeID]*courier{}, map[p2p.NodeID]time.Time{}
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {

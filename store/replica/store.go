@@ -15,7 +15,6 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
-	"grapevine/services/platform/workerpool"
 	"grapevine/store"
 	"grapevine/store/ring"
 )
@@ -141,7 +140,7 @@ type Store struct {
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	done   *workerpool.Crew
+	done   sync.WaitGroup
 }
 
 // Open starts a Store on an engine. It registers its handlers with the transport and
@@ -154,7 +153,7 @@ func Open(cfg Config) (*Store, error) {
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
 		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
-		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})}, done: workerpool.New(),
+		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
 		tracker: newTracker(), subscriber: newSubscriber(),
 	}
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
