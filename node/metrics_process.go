@@ -15,22 +15,9 @@ func processMetrics() (all, usage prometheus.Gatherers) {
 	many.MustRegister(collectors.NewGoCollector(), process)
 	if self, err := procfs.Self(); err == nil {
 		many.MustRegister(storageMetrics{self})
-		process = usageMetrics(self)
 	}
 	few.MustRegister(process)
 	return prometheus.Gatherers{many}, prometheus.Gatherers{few}
-}
-
-// usageMetrics has two of the metrics of a process, for which one short file is enough.
-func usageMetrics(process procfs.Proc) prometheus.CollectorFunc {
-	cpu := prometheus.NewDesc("process_cpu_seconds_total", "Processor time.", nil, nil)
-	memory := prometheus.NewDesc("process_resident_memory_bytes", "Resident memory.", nil, nil)
-	return func(out chan<- prometheus.Metric) {
-		if stat, err := process.Stat(); err == nil {
-			out <- prometheus.MustNewConstMetric(cpu, prometheus.CounterValue, stat.CPUTime())
-			out <- prometheus.MustNewConstMetric(memory, prometheus.GaugeValue, float64(stat.ResidentMemory()))
-		}
-	}
 }
 
 // storageMetrics exports Linux's count of the process's storage I/O. The kernel counts

@@ -4,9 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/procfs"
 )
 
@@ -65,11 +67,14 @@ func TestBytesOfStorageAreThoseThatTheKernelCounted(t *testing.T) {
 	}
 }
 
-func TestANodeReadsFewMetricsOfItsProcess(t *testing.T) {
+func TestANodeReadsTheMemoryOfItsProcess(t *testing.T) {
 	t.Parallel()
 	_, usage := processMetrics()
 	few, err := usage.Gather()
-	if err != nil || runtime.GOOS == "linux" && (len(few) != 2 || few[1].GetMetric()[0].GetGauge().GetValue() < 1<<20) {
+	resident := slices.ContainsFunc(few, func(f *dto.MetricFamily) bool {
+		return f.GetName() == "process_resident_memory_bytes" && f.GetMetric()[0].GetGauge().GetValue() >= 1<<20
+	})
+	if err != nil || runtime.GOOS == "linux" && !resident {
 		t.Fatalf("it reads %v, %v", few, err)
 	}
 }
