@@ -28,11 +28,7 @@ func ChannelMember(owner, id, member string) store.Key {
 
 // InChannel selects rows of ChannelMessage like Of.
 func InChannel(channel, after string, reverse bool, limit int) store.Range {
-	r := store.Range{Slot: channelSlot(channel), Family: FamilyChannelMessage, Prefix: channel + separator, Reverse: reverse, Limit: limit}
-	if after != "" {
-		r.After = r.Prefix + after
-	}
-	return r
+	return ofIn(channelSlot(channel), FamilyChannelMessage, channel, after, reverse, limit)
 }
 
 func channelSlot(channel string) store.Slot {

@@ -57,16 +57,6 @@ func SplitPiece(k store.Key) (file string, offset int64, block string, err error
 	return parts[0], offset, parts[2], nil
 }
 
-// BlockUses selects rows of Piece's reverse index rows, which lie in the slot of the block: the uses of
-// one block, or of all in the slot if block is empty.
-func BlockUses(slot store.Slot, block, after string, limit int) store.Range {
-	r := store.Range{Slot: slot, Family: FamilyBlockUse, After: after, Limit: limit}
-	if block != "" {
-		r.Prefix = block + separator
-	}
-	return r
-}
-
 // blockSlot returns the slot of a block, which its name begins with.
 func blockSlot(block string) store.Slot {
 	b, err := hex.DecodeString(block[:min(4, len(block))])

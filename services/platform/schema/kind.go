@@ -72,9 +72,6 @@ func (k Kind) ForEveryOwner() bool { return k.Acts == everyOwner }
 // IsPrivate reports whether operators may not see whose rows they are.
 func (k Kind) IsPrivate() bool { return k.Trait == private }
 
-// IsExported reports whether an export of an account has the rows.
-func (k Kind) IsExported() bool { return k.Takeout > stays }
-
 // IsImported reports whether an import takes the rows.
 func (k Kind) IsImported() bool { return k.Takeout == imported }
 

@@ -29,11 +29,7 @@ func ListMember(owner, list, member string) store.Key {
 
 // ListMembers selects rows of ListMember, of one list, like Of.
 func ListMembers(owner, list, after string, limit int) store.Range {
-	r := store.Range{Slot: slot(owner), Family: FamilyListMember, Prefix: owner + separator + list + separator, Limit: limit}
-	if after != "" {
-		r.After = r.Prefix + after
-	}
-	return r
+	return ofIn(slot(owner), FamilyListMember, owner+separator+list, after, false, limit)
 }
 
 // SplitListMember returns the parts of a key of ListMember.
@@ -48,9 +44,6 @@ func SplitListMember(k store.Key) (owner, list, member string) {
 func InList(member, owner, list string) store.Key {
 	return pair(FamilyListed, member, owner+separator+list)
 }
-
-// SplitInList returns the parts of a key of InList.
-func SplitInList(k store.Key) (member, owner, list string) { return SplitListMember(k) }
 
 // EncodeList returns the birth value of a list row. The id is in the key.
 func EncodeList(l social.List) []byte {

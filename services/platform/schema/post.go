@@ -50,11 +50,7 @@ func Tagged(tag, post string) store.Key {
 
 // TaggedWith selects rows of Tagged like Of.
 func TaggedWith(tag, after string, reverse bool, limit int) store.Range {
-	r := store.Range{Slot: tagSlot(tag), Family: FamilyTagged, Prefix: tag + separator, Reverse: reverse, Limit: limit}
-	if after != "" {
-		r.After = r.Prefix + after
-	}
-	return r
+	return ofIn(tagSlot(tag), FamilyTagged, tag, after, reverse, limit)
 }
 
 func tagSlot(tag string) store.Slot { return store.Slot(uint16(xxh3.HashString("tag\x00" + tag))) }

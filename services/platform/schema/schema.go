@@ -126,7 +126,12 @@ func Other(k store.Key) string {
 // order of the second half, or in reverse. After, when not empty, is the second
 // half of the last row already seen.
 func Of(f store.Family, owner, after string, reverse bool, limit int) store.Range {
-	r := store.Range{Slot: slot(owner), Family: f, Prefix: owner + separator, Reverse: reverse, Limit: limit}
+	return ofIn(slot(owner), f, owner, after, reverse, limit)
+}
+
+// ofIn is Of for an owner that is no id, and lies in a given slot.
+func ofIn(s store.Slot, f store.Family, owner, after string, reverse bool, limit int) store.Range {
+	r := store.Range{Slot: s, Family: f, Prefix: owner + separator, Reverse: reverse, Limit: limit}
 	if after != "" {
 		r.After = r.Prefix + after
 	}

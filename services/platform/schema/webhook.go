@@ -42,11 +42,7 @@ func WebhookChannels(user, webhook, after string, limit int) store.Range {
 }
 
 func ofWebhook(f store.Family, user, webhook, after string, reverse bool, limit int) store.Range {
-	r := store.Range{Slot: slot(user), Family: f, Prefix: user + separator + webhook + separator, Reverse: reverse, Limit: limit}
-	if after != "" {
-		r.After = r.Prefix + after
-	}
-	return r
+	return ofIn(slot(user), f, user+separator+webhook, after, reverse, limit)
 }
 
 // SplitWebhook returns the parts of a key of WebhookDelivery or WebhookChannel.

@@ -25,9 +25,6 @@ const (
 	fieldShown     = "ud" // of users: beginnings of words of the display name
 )
 
-// HasPositions reports whether the terms of a field have positions.
-func HasPositions(field string) bool { return field == fieldWord || field == confined+fieldWord }
-
 // Post holds the indexed data of a post.
 type Post struct {
 	ID, Author, Text string
