@@ -23,7 +23,14 @@ type limits struct {
 	// Requests for e-mail: from one client, and about one account or address.
 	senders, recipients *ratelimit.Limiter
 
-	checking sync.Map // by name, a channel that is closed when the check of a password ends
+	mu       sync.Mutex
+	checking map[string]*checks // by name
+}
+
+// checks are the checks of passwords that are under way for one name.
+type checks struct {
+	count int
+	ended chan struct{} // closed, and replaced, when one ends
 }
 
 func newLimits() *limits {
@@ -34,6 +41,7 @@ func newLimits() *limits {
 		account:    ratelimit.New(100, 10*time.Second, passwords),
 		senders:    ratelimit.New(300, 10*time.Second, mail),
 		recipients: ratelimit.New(10, 10*time.Minute, mail),
+		checking:   map[string]*checks{},
 	}
 }
 
@@ -41,48 +49,78 @@ func newLimits() *limits {
 // wrong for the name: a username or an id. Every check of a password goes through it.
 //
 // The allowance is taken before the check and refunded unless the password was wrong, so that an
-// app with many users behind one address is not limited. Checks for one name take turns:
-// parallel log-ins with the right password would otherwise use the allowance up.
+// app with many users behind one address is not limited. If checks that are under way hold the
+// allowance, it waits for them: parallel log-ins with the right password all succeed.
 func (s *Service) limitGuesses(ctx context.Context, name string, check func() (bool, error)) (ok bool, err error) {
-	done, err := s.limits.awaitTurn(ctx, name)
-	if err != nil {
-		return false, err
-	}
-	defer done()
 	client := ratelimit.Client(ctx)
-	for _, bucket := range []struct {
-		*ratelimit.Limiter
-		key string
-	}{{s.limits.pair, name + " " + client}, {s.limits.client, client}, {s.limits.account, name}} {
-		if err = bucket.Take(time.Now(), bucket.key); err != nil {
-			return false, err
-		}
-		defer func() {
-			if ok || err != nil {
-				bucket.Refund(bucket.key)
-			}
-		}()
-	}
-	return check()
-}
-
-// awaitTurn waits until no password for a name is being checked. The caller must call done.
-func (l *limits) awaitTurn(ctx context.Context, name string) (done func(), _ error) {
-	mine := make(chan struct{})
+	buckets := []bucket{{s.limits.pair, name + " " + client}, {s.limits.client, client}, {s.limits.account, name}}
 	for {
-		other, busy := l.checking.LoadOrStore(name, mine)
-		if !busy {
-			return func() {
-				l.checking.Delete(name)
-				close(mine)
-			}, nil
+		ended, refused := s.limits.begin(name, buckets)
+		if refused == nil {
+			break
 		}
-		ended, _ := other.(chan struct{})
+		if ended == nil {
+			return false, refused
+		}
 		select {
 		case <-ended:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("wait to check a password: %w", ctx.Err())
+			return false, refused
 		}
+	}
+	defer func() {
+		if ok || err != nil {
+			refund(buckets)
+		}
+		s.limits.end(name)
+	}()
+	return check()
+}
+
+// bucket is the allowance of one key.
+type bucket struct {
+	*ratelimit.Limiter
+	key string
+}
+
+func refund(buckets []bucket) {
+	for _, b := range buckets {
+		b.Refund(b.key)
+	}
+}
+
+// begin takes a token from each bucket, or none. If it fails while checks for the name are under
+// way, it returns a channel that is closed when one of them ends.
+func (l *limits) begin(name string, buckets []bucket) (ended <-chan struct{}, _ error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.checking[name]
+	for i, b := range buckets {
+		if err := b.Take(time.Now(), b.key); err != nil {
+			refund(buckets[:i])
+			if c != nil {
+				ended = c.ended
+			}
+			return ended, err
+		}
+	}
+	if c == nil {
+		c = &checks{ended: make(chan struct{})}
+		l.checking[name] = c
+	}
+	c.count++
+	return nil, nil
+}
+
+// end ends a check that begin has admitted.
+func (l *limits) end(name string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.checking[name]
+	close(c.ended)
+	c.ended = make(chan struct{})
+	if c.count--; c.count == 0 {
+		delete(l.checking, name)
 	}
 }
 
