@@ -51,6 +51,7 @@ func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
 		for node := range w.nodes {
 			streams = append(streams, follow(node, made.Key, ""), follow(node, used, ""))
 		}
+		time.Sleep(time.Second) // the streams begin
 		w.says("ada", 0, "before")
 		w.same("[new old short]", listed())
 

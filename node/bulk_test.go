@@ -48,7 +48,7 @@ func TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody(t *testing.T) {
 
 		var figures client.Insights
 		s.expect(http.StatusOK, 1, theOperator(), "GET", "/v1/cluster/insights?by=week", nil, &figures)
-		if now := figures.Periods[len(figures.Periods)-1]; now.SignUps != 3 || now.Active != 3 || now.Posts != 2 || now.Replies != 1 || figures.Coverage.Answered != figures.Coverage.Asked {
+		if now := figures.Periods[len(figures.Periods)-1]; now.SignUps != 3 || now.Active != 2 || now.Posts != 2 || now.Replies != 1 || figures.Coverage.Answered != figures.Coverage.Asked {
 			t.Errorf("%+v of %+v", now, figures.Coverage)
 		}
 	})

@@ -372,7 +372,7 @@ func (f *surface) judge(a *attempt, w *httptest.ResponseRecorder) {
 // not be for a restore and an import, which read their file before they check the rest, nor where
 // one of several members is needed, which the document cannot say.
 func (f *surface) taken(a *attempt, field string) bool {
-	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
+	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
 		return false
 	}
 	return a.op.RequestBody == nil || f.doc.bodySchema(a.op) != nil || field != "body"

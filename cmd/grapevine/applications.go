@@ -111,7 +111,7 @@ func (v *revokeApplicationVerb) Run(c *console) error {
 	}
 	page, err := api.RevokeApplicationKeys(c.ctx, which)
 	if status := client.StatusOf(err); status == http.StatusNotFound || status == http.StatusUnprocessableEntity {
-		return &hinted{err, "see the ids with `grapevine applications`, or name an application with --all-of"}
+		return &hinted{err, "see the ids with `grapevine applications --secret-file FILE`, or name an application with --all-of"}
 	}
 	if err != nil {
 		return c.asked(err)

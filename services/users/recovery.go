@@ -102,9 +102,10 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 	if (username == "") == (address == "") {
 		return social.InvalidField("username", "give either this or email")
 	}
-	if username, _ = cutName(username); strings.Contains(username, "@") {
+	if _, err := addressOf(username); err == nil {
 		username, address = "", username // forms often have one field for both
 	}
+	username, _ = cutName(username)
 	if address != "" {
 		if address, err = addressOf(address); err != nil {
 			return err
