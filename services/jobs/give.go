@@ -202,12 +202,13 @@ func (b *Broker) prepare(ctx context.Context, r leaseRequest, taken []schema.Job
 // read returns the jobs that wait in some places, and removes the places of others. It returns
 // none if the queue is paused, of which the change log may not have told yet.
 func (b *Broker) read(ctx context.Context, r leaseRequest, taken []schema.JobPlace) (jobs []schema.JobRecord, _ error) {
-	keys := make([]store.Key, len(taken), len(taken)+1)
+	keys := make([]store.Key, len(taken)+1)
 	for i, p := range taken {
 		keys[i] = schema.Job(r.User, p.Job)
 	}
 	queue := schema.Queue(r.User, r.Queue)
-	rows, err := b.cfg.Rows.GetMany(ctx, append(keys, queue))
+	keys[len(taken)] = queue
+	rows, err := b.cfg.Rows.GetMany(ctx, keys)
 	if err != nil {
 		return nil, err
 	}
