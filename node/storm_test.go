@@ -241,7 +241,7 @@ func (s *storm) paired(on int) error {
 	})
 	for i := 0; i < len(rows); i += 2 {
 		if source, reverse := rows[i], rows[i+1]; source.Exists() != reverse.Exists() {
-			return fmt.Errorf("%s exists: %v, and its mirror: %v", keys[i], source.Exists(), reverse.Exists())
+			return fmt.Errorf("%s exists: %v, and its reverse index row: %v", keys[i], source.Exists(), reverse.Exists())
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func lookAtEach(ctx context.Context, c *client.Client, wait time.Duration) (o cl
 	return o, nil
 }
 
-// reportsOf returns the input of the verdict, as far as an overview has it.
+// reportsOf returns the input of health.Of, as far as an overview has it.
 func reportsOf(o client.Overview) health.Reports {
 	s := health.Reports{Ring: o.Ring}
 	for _, r := range o.Nodes {

@@ -62,7 +62,7 @@ func (v *statusVerb) once(c *console) error {
 
 // statusReport is the output of status.
 type statusReport struct {
-	client.Verdict
+	client.ClusterHealth
 	Cluster    string       `json:"cluster"`
 	Partitions int          `json:"partitions"`
 	Copies     int          `json:"copies"`
@@ -72,7 +72,7 @@ type statusReport struct {
 // statusOf arranges an overview for people and scripts. It is pure.
 func statusOf(o client.Overview) statusReport {
 	r := statusReport{
-		Verdict: o.Verdict, Cluster: o.Ring.Cluster, Partitions: o.Ring.Partitions, Copies: o.Ring.Copies,
+		ClusterHealth: o.Verdict, Cluster: o.Ring.Cluster, Partitions: o.Ring.Partitions, Copies: o.Ring.Copies,
 		Nodes: []nodeStatus{},
 	}
 	seen := reportsOf(o)

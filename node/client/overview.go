@@ -85,9 +85,14 @@ func (c *Client) Status(ctx context.Context) (out Overview, err error) {
 	return out, c.call(ctx, "GET", "/v1/cluster/status", nil, &out)
 }
 
-// Verdict is the assessment of the whole cluster, from the reports of its nodes. The
+// Verdict is the health of a cluster.
+//
+// Deprecated: Use ClusterHealth.
+type Verdict = ClusterHealth
+
+// ClusterHealth is the health of the whole cluster, from the reports of its nodes. The
 // console, `grapevine status` and `grapevine doctor` show the same one.
-type Verdict struct {
+type ClusterHealth struct {
 	Well     bool      `json:"well" doc:"Whether no problem was found."`
 	Problems []Finding `json:"problems" nullable:"false" doc:"Each problem once, the most serious first."`
 	Notes    []string  `json:"notes" nullable:"false" doc:"Things worth knowing that are not problems."`

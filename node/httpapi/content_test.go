@@ -10,13 +10,13 @@ import (
 	"grapevine/store"
 )
 
-// shelf opens the same content under every id.
-type shelf struct {
+// oneFile opens the same content under every id.
+type oneFile struct {
 	fakeMedia
 	content media.Content
 }
 
-func (s shelf) Open(_ context.Context, id string, _ bool) (media.Content, error) {
+func (s oneFile) Open(_ context.Context, id string, _ bool) (media.Content, error) {
 	c := s.content
 	c.ID = id
 	return c, nil
@@ -30,7 +30,7 @@ func (unreadable) Read(b []byte) (int, error) { return iotest.ErrReader(store.Er
 func serving(t *testing.T, kind string, c media.Content) *api {
 	t.Helper()
 	c.Type = kind
-	a, _ := newAPI(t, func(cfg *Config) { cfg.Media = shelf{cfg.Media.(fakeMedia), c} })
+	a, _ := newAPI(t, func(cfg *Config) { cfg.Media = oneFile{cfg.Media.(fakeMedia), c} })
 	return a
 }
 

@@ -33,7 +33,7 @@ func (f fakeInspector) Overview(ctx context.Context, _, _ bool) (client.Overview
 	return client.Overview{
 		Node: "node-a", Ring: client.Ring{Members: []client.RingMember{}},
 		Owners: [][]int{}, Nodes: []client.NodeReport{}, Lacking: []client.Lack{},
-		Verdict: client.Verdict{Problems: []client.Finding{}, Notes: []string{}, UnderWay: []string{}, WhyNot: []string{}},
+		Verdict: client.ClusterHealth{Problems: []client.Finding{}, Notes: []string{}, UnderWay: []string{}, WhyNot: []string{}},
 	}, f.do(ctx, social.Identity{}, social.Cut{})
 }
 

@@ -60,7 +60,7 @@ func newMetrics(reg prometheus.Registerer) metrics {
 		}),
 		malformed: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_p2p_malformed_total",
-			Help: "Offences of peers against a protocol: frames, gossip and streams that no honest peer sends. A peer that goes on is barred for a while.",
+			Help: "Offences of peers against a protocol: frames, gossip and streams that no honest peer sends. A peer that goes on is banned for a while.",
 		}, []string{"protocol"}),
 		refused: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_p2p_refused_total",

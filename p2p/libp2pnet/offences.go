@@ -105,7 +105,7 @@ func (o *offences) makeRoom(now time.Time) {
 func (h *Host) offend(id p2p.NodeID, protocol string, weight float64, cause error) {
 	h.metrics.malformed.WithLabelValues(protocol).Inc()
 	if h.offences.note(id, weight) {
-		h.log.Warn("barred a peer for a while: it keeps breaking the rules", "peer", id, "protocol", protocol, "error", cause)
+		h.log.Warn("banned a peer for a while: it keeps breaking the rules", "peer", id, "protocol", protocol, "error", cause)
 		h.spawn(func() { h.disconnect(id) })
 		return
 	}

@@ -18,10 +18,10 @@ func TestAPeerIsBannedForABurstOfOffencesAndWelcomeAgainLater(t *testing.T) {
 	o := newOffences(c.now)
 	for i := range bannedAt {
 		if o.banned("peer") {
-			t.Fatalf("barred after %d offences", i)
+			t.Fatalf("banned after %d offences", i)
 		}
 		if got, want := o.note("peer", weightMalformed), i == bannedAt-1; got != want {
-			t.Errorf("offence %d: barred now: %v", i, got)
+			t.Errorf("offence %d: banned now: %v", i, got)
 		}
 	}
 	c.at = c.at.Add(offenceHalfLife - time.Second)
@@ -30,7 +30,7 @@ func TestAPeerIsBannedForABurstOfOffencesAndWelcomeAgainLater(t *testing.T) {
 	}
 	c.at = c.at.Add(2 * time.Second)
 	if o.banned("peer") {
-		t.Error("still barred")
+		t.Error("still banned")
 	}
 }
 
@@ -42,7 +42,7 @@ func TestRareOffencesNeverBarAPeer(t *testing.T) {
 		c.at = c.at.Add(offenceHalfLife)
 	}
 	if o.banned("peer") {
-		t.Error("barred")
+		t.Error("banned")
 	}
 }
 
@@ -58,7 +58,7 @@ func TestAPeerThatDoesNotStopStaysBannedButNotForEver(t *testing.T) {
 	}
 	c.at = c.at.Add(offenceHalfLife)
 	if o.banned("peer") {
-		t.Error("still barred")
+		t.Error("still banned")
 	}
 }
 

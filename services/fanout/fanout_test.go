@@ -179,7 +179,7 @@ func TestAPostAtTheMomentOfAFollowIsDelivered(t *testing.T) {
 		w.start(newLog(w), true, nil)
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		w.follow(bob, ann)
-		id := w.post(ann, social.NewPost{Text: "x"}) // the follow may not be mirrored yet
+		id := w.post(ann, social.NewPost{Text: "x"}) // the follow may not have its follower row yet
 		synctest.Wait()
 		wantIDs(t, "home", w.home(bob), []string{id})
 	})

@@ -61,7 +61,7 @@ func TestBeyondThePushLimitPostsAreMergedAndNotWritten(t *testing.T) {
 			owner, id, _ := schema.Split(k)
 			return id == third && owner != author.User
 		}) {
-			t.Errorf("a post of a broad author was written to homes: %v", homes)
+			t.Errorf("a post of a high-follower author was written to homes: %v", homes)
 		}
 		w.sees(readers[0], first, second, third, own)
 		w.sees(readers[1], first, second, third)

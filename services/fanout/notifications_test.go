@@ -242,7 +242,7 @@ func TestDerivingAgainTellsNothingTwice(t *testing.T) {
 		w.must(err)
 		w.start(newLog(w), true, nil)
 		synctest.Wait()
-		wantIDs(t, "notifications after a mirror came anew", w.rowsOf(schema.FamilyNotification, ann), rows)
+		wantIDs(t, "notifications after a reverse index row came anew", w.rowsOf(schema.FamilyNotification, ann), rows)
 		if len(rows) != 3 {
 			t.Errorf("%d notifications, want 3", len(rows))
 		}

@@ -35,7 +35,7 @@ func (w *world) tells(id string) []store.Key {
 	return keys
 }
 
-func (w *world) besides(f store.Family, post string) []string {
+func (w *world) under(f store.Family, post string) []string {
 	return w.rowsOf(f, social.Identity{User: post})
 }
 
@@ -51,11 +51,11 @@ func TestALikeIsReverseRowedBesideThePost(t *testing.T) {
 		w.must(w.posts.Like(t.Context(), bob, id))
 		w.must(w.posts.Like(t.Context(), bob, id))
 		synctest.Wait()
-		wantIDs(t, "likes", w.besides(schema.FamilyLike, id), []string{bob.User})
+		wantIDs(t, "likes", w.under(schema.FamilyLike, id), []string{bob.User})
 		w.must(w.posts.Unlike(t.Context(), bob, id))
 		w.must(w.posts.Unlike(t.Context(), bob, id))
 		synctest.Wait()
-		wantIDs(t, "likes after the end", w.besides(schema.FamilyLike, id), nil)
+		wantIDs(t, "likes after the end", w.under(schema.FamilyLike, id), nil)
 	})
 }
 
@@ -75,11 +75,11 @@ func TestARepostReachesFollowersAndGoesWithTheOriginal(t *testing.T) {
 			t.Fatalf("reposts %v, want one", reposts)
 		}
 		wantIDs(t, "eve's home", w.shown(eve), reposts)
-		wantIDs(t, "reposters", w.besides(schema.FamilyRepost, id), []string{bob.User})
+		wantIDs(t, "reposters", w.under(schema.FamilyRepost, id), []string{bob.User})
 		w.must(w.posts.Unrepost(t.Context(), bob, id))
 		synctest.Wait()
 		wantIDs(t, "eve's home after the end", w.home(eve), nil)
-		wantIDs(t, "reposters after the end", w.besides(schema.FamilyRepost, id), nil)
+		wantIDs(t, "reposters after the end", w.under(schema.FamilyRepost, id), nil)
 		w.must(w.posts.Repost(t.Context(), bob, id))
 		synctest.Wait()
 		w.must(w.posts.Delete(t.Context(), ann, id))
@@ -101,10 +101,10 @@ func TestADeletedRepostCanBeMadeAgain(t *testing.T) {
 		synctest.Wait()
 		w.must(w.posts.Delete(t.Context(), bob, w.rowsOf(schema.FamilyAuthorPost, bob)[0]))
 		synctest.Wait()
-		wantIDs(t, "reposters", w.besides(schema.FamilyRepost, id), nil)
+		wantIDs(t, "reposters", w.under(schema.FamilyRepost, id), nil)
 		w.must(w.posts.Repost(t.Context(), bob, id))
 		synctest.Wait()
-		wantIDs(t, "reposters", w.besides(schema.FamilyRepost, id), []string{bob.User})
+		wantIDs(t, "reposters", w.under(schema.FamilyRepost, id), []string{bob.User})
 	})
 }
 
@@ -189,11 +189,11 @@ func TestMentionsAndRepliesAreListedWhereTheyBelong(t *testing.T) {
 		synctest.Wait()
 		wantIDs(t, "bob's mentions", w.rowsOf(schema.FamilyMentioned, bob), []string{id})
 		wantIDs(t, "ann's mentions", w.rowsOf(schema.FamilyMentioned, ann), []string{reply})
-		wantIDs(t, "replies", w.besides(schema.FamilyReply, id), []string{reply})
+		wantIDs(t, "replies", w.under(schema.FamilyReply, id), []string{reply})
 		w.must(w.posts.Delete(t.Context(), bob, reply))
 		synctest.Wait()
 		wantIDs(t, "ann's mentions", w.rowsOf(schema.FamilyMentioned, ann), nil)
-		wantIDs(t, "replies", w.besides(schema.FamilyReply, id), nil)
+		wantIDs(t, "replies", w.under(schema.FamilyReply, id), nil)
 	})
 }
 
@@ -230,7 +230,7 @@ func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
 		}
 		w.must(w.posts.Delete(t.Context(), bob, line))
 		synctest.Wait()
-		wantIDs(t, "what is not counted", w.besides(schema.FamilyUncounted, id), nil)
+		wantIDs(t, "what is not counted", w.under(schema.FamilyUncounted, id), nil)
 		if n, _ := replies(eve); n != 1 {
 			t.Errorf("after the deletion of the direct one, %d replies", n)
 		}
@@ -304,8 +304,8 @@ func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
 				t.Errorf("of %s %v are left", id, left)
 			}
 		}
-		wantIDs(t, "likes of bob's post", w.besides(schema.FamilyLike, bobs), []string{bob.User})
-		wantIDs(t, "reposts of bob's post", w.besides(schema.FamilyRepost, bobs), []string{bob.User})
+		wantIDs(t, "likes of bob's post", w.under(schema.FamilyLike, bobs), []string{bob.User})
+		wantIDs(t, "reposts of bob's post", w.under(schema.FamilyRepost, bobs), []string{bob.User})
 		if posts := w.rowsOf(schema.FamilyAuthorPost, bob); len(posts) != 3 || posts[0] != bobs || !slices.Contains(posts, reply) {
 			t.Errorf("bob has %v, want his post, his reply and his repost of his own", posts)
 		}
@@ -377,5 +377,5 @@ func (w *world) reversesAre(reverse, source store.Family) {
 		slices.Sort(all)
 		return all
 	}
-	wantIDs(w.t, "mirrors", halves(reverse, true), halves(source, false))
+	wantIDs(w.t, "reverse index rows", halves(reverse, true), halves(source, false))
 }

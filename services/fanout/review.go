@@ -18,7 +18,7 @@ import (
 // explains why the last comparison leaves them equal.
 
 // reviewer is the name of the review's cursor in the change log.
-const reviewer = "mirrors"
+const reviewer = "mirrors" // stored, so it keeps this name
 
 const (
 	reviewBeat  = time.Second      // between rounds, while pairs wait
@@ -77,7 +77,7 @@ type review struct {
 func newReview(ctx context.Context, w *Worker) (*review, error) {
 	after, err := w.cfg.Log.Cursor(ctx, reviewer)
 	if err != nil {
-		return nil, fmt.Errorf("cursor of the review of mirrors: %w", err)
+		return nil, fmt.Errorf("cursor of the review of reverse index rows: %w", err)
 	}
 	r := &review{worker: w, after: after, more: true, saved: noCursor}
 	r.save(ctx)

@@ -20,7 +20,7 @@ import (
 // act holds the keys of an account's act and of its reverse index row.
 type act struct{ source, reverse store.Key }
 
-// acts performs one act of each kind, and returns them once they are mirrored.
+// acts performs one act of each kind, and returns them once they have their reverse index rows.
 func (w *world) acts() map[string]act {
 	w.t.Helper()
 	ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -230,7 +230,7 @@ func TestEveryOwnerLooks(t *testing.T) {
 		last := changes[len(changes)-1]
 		other.Done([]store.Seen{{Partition: last.Partition, Dot: last.Dot}})
 		w.rest()
-		w.wantRow("the mirror", reverse, false)
+		w.wantRow("the reverse index row", reverse, false)
 	})
 }
 

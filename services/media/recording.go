@@ -32,7 +32,7 @@ func (s *Service) keepRecording(ctx context.Context, m schema.Medium, detected s
 	if detected == matroska && (info.Unplayable || !info.Video && !info.Audio) {
 		return social.Media{}, social.InvalidField("file", "is Matroska with a track that browsers do not play: save it as MP4 or WebM")
 	}
-	besides, err := recordings.Besides(kind, file)
+	dataTracks, err := recordings.DataTracks(kind, file)
 	if errors.Is(err, recordings.ErrUnclear) {
 		return social.Media{}, social.InvalidField("file", "has a track that is neither pictures nor sound, and may tell places; it cannot be taken out: save the video anew with an editor, as MP4")
 	}
@@ -43,7 +43,7 @@ func (s *Service) keepRecording(ctx context.Context, m schema.Medium, detected s
 	m.Duration = float64(info.Duration.Round(time.Millisecond).Milliseconds()) / 1000
 	preview := s.videoPreview(ctx, m, file)
 	m.BlurHash, m.PreviewType, m.PreviewSize = preview.BlurHash, preview.Type, int64(len(preview.Data))
-	content := recordings.Blank(io.NewSectionReader(file, 0, size), besides)
+	content := recordings.Blank(io.NewSectionReader(file, 0, size), dataTracks)
 	return s.add(ctx, m, io.MultiReader(content, bytes.NewReader(preview.Data)))
 }
 

@@ -17,10 +17,10 @@ import (
 	"grapevine/services/social"
 )
 
-// shelf has posts by id. Only ada sees them.
-type shelf map[string]social.Post
+// fakePosts has posts by id. Only ada sees them.
+type fakePosts map[string]social.Post
 
-func (s shelf) View(_ context.Context, viewer social.Identity, id string) (*social.Post, error) {
+func (s fakePosts) View(_ context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	p, ok := s[id]
 	if !ok || viewer.User != "ada" {
 		return nil, social.Errorf(social.NotFound, "there is no post %s", id)
@@ -50,7 +50,7 @@ func (w *web) Get(ctx context.Context, _ string) (string, io.ReadCloser, error) 
 
 var ada = social.Identity{User: "ada"}
 
-func service(t *testing.T, posts shelf, w previews.Web, now func() time.Time) *previews.Service {
+func service(t *testing.T, posts fakePosts, w previews.Web, now func() time.Time) *previews.Service {
 	t.Helper()
 	s, err := previews.New(posts, w, now)
 	if err != nil {
@@ -93,7 +93,7 @@ func TestAPageIsToldInItsOwnWords(t *testing.T) {
 		if c.want.Site == "" {
 			c.want.Site = "example.org"
 		}
-		got, err := service(t, shelf{"p": {Text: "see " + url + "."}}, &web{kind: c.kind, text: c.text}, time.Now).Of(t.Context(), ada, "p")
+		got, err := service(t, fakePosts{"p": {Text: "see " + url + "."}}, &web{kind: c.kind, text: c.text}, time.Now).Of(t.Context(), ada, "p")
 		if err != nil || got != c.want {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
@@ -102,7 +102,7 @@ func TestAPageIsToldInItsOwnWords(t *testing.T) {
 
 func TestWhyThereIsNoPreviewIsTold(t *testing.T) {
 	t.Parallel()
-	posts := shelf{"plain": {Text: "no link, http:// alone"}, "link": {Text: "https://example.org/"}, "repost": {Reposted: &social.Post{Text: "https://example.org/"}}}
+	posts := fakePosts{"plain": {Text: "no link, http:// alone"}, "link": {Text: "https://example.org/"}, "repost": {Reposted: &social.Post{Text: "https://example.org/"}}}
 	for _, c := range []struct {
 		post, who string
 		web       previews.Web
@@ -135,7 +135,7 @@ func TestAPageIsAskedForOnceADayAndABrokenOneSooner(t *testing.T) {
 	}{{good, 0, 1}, {good, 23 * time.Hour, 1}, {good, 25 * time.Hour, 2}, {bad, 0, 1}, {bad, 5 * time.Minute, 1}, {bad, 11 * time.Minute, 2}} {
 		c.web.asked.Store(0)
 		at := now
-		s := service(t, shelf{"p": {Text: "https://example.org/"}, "q": {Text: "again https://example.org/"}}, c.web, func() time.Time { return at })
+		s := service(t, fakePosts{"p": {Text: "https://example.org/"}, "q": {Text: "again https://example.org/"}}, c.web, func() time.Time { return at })
 		_, _ = s.Of(t.Context(), ada, "p") // what it says is tested above
 		at = now.Add(c.after)
 		_, _ = s.Of(t.Context(), ada, "q")
@@ -148,7 +148,7 @@ func TestAPageIsAskedForOnceADayAndABrokenOneSooner(t *testing.T) {
 func TestAllWhoAskAtOnceGetOneAnswerAlsoIfTheFirstGoes(t *testing.T) {
 	t.Parallel()
 	w := &web{kind: "text/html", text: "<title>a</title>", wait: make(chan struct{})}
-	s := service(t, shelf{"p": {Text: "https://example.org/"}}, w, time.Now)
+	s := service(t, fakePosts{"p": {Text: "https://example.org/"}}, w, time.Now)
 	first, leave := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	ask := func(ctx context.Context) {
@@ -177,7 +177,7 @@ func TestOnlySoManyPagesAreReadAtOnce(t *testing.T) {
 	t.Parallel()
 	const most = 16
 	w := &web{kind: "text/html", text: "<title>a</title>", wait: make(chan struct{})}
-	posts := shelf{}
+	posts := fakePosts{}
 	for i := range most + 1 {
 		posts[string(rune('a'+i))] = social.Post{Text: "https://example.org/" + string(rune('a'+i))}
 	}

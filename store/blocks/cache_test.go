@@ -11,21 +11,21 @@ import (
 	"grapevine/store/blocks"
 )
 
-// shelf is a cache for ten blocks of a kilobyte.
-type shelf struct {
+// testCache is a cache for ten blocks of a kilobyte.
+type testCache struct {
 	*testing.T
 	*blocks.DirCache
 	dir string
 }
 
-func newShelf(t *testing.T) *shelf {
+func newTestCache(t *testing.T) *testCache {
 	t.Parallel()
-	s := &shelf{T: t, dir: filepath.Join(t.TempDir(), "cache")}
+	s := &testCache{T: t, dir: filepath.Join(t.TempDir(), "cache")}
 	s.open()
 	return s
 }
 
-func (s *shelf) open() {
+func (s *testCache) open() {
 	s.Helper()
 	var err error
 	if s.DirCache, err = blocks.OpenCache(s.dir, 10<<10); err != nil {
@@ -38,13 +38,13 @@ func kilobyte(n int) (store.BlockID, []byte) {
 	return store.BlockIDOf(data), data
 }
 
-func (s *shelf) put(ns ...int) {
+func (s *testCache) put(ns ...int) {
 	for _, n := range ns {
 		s.Put(kilobyte(n))
 	}
 }
 
-func (s *shelf) has(n int) bool {
+func (s *testCache) has(n int) bool {
 	id, data := kilobyte(n)
 	got, ok := s.Get(id)
 	if ok && !bytes.Equal(got, data) {
@@ -53,7 +53,7 @@ func (s *shelf) has(n int) bool {
 	return ok
 }
 
-func (s *shelf) files() int {
+func (s *testCache) files() int {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		s.Fatal(err)
@@ -62,7 +62,7 @@ func (s *shelf) files() int {
 }
 
 func TestTheLeastRecentlyUsedBlockGoesFromAFullCache(t *testing.T) {
-	s := newShelf(t)
+	s := newTestCache(t)
 	s.put(0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
 	if !s.has(0) {
 		t.Fatal("a block that was put is not there")
@@ -83,7 +83,7 @@ func TestTheLeastRecentlyUsedBlockGoesFromAFullCache(t *testing.T) {
 }
 
 func TestACacheIsThereAfterARestart(t *testing.T) {
-	s := newShelf(t)
+	s := newTestCache(t)
 	s.put(1, 2)
 	if err := os.WriteFile(filepath.Join(s.dir, "new-1"), []byte("unfinished"), 0o600); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestACacheIsThereAfterARestart(t *testing.T) {
 }
 
 func TestADamagedBlockIsNotServedFromTheCache(t *testing.T) {
-	s := newShelf(t)
+	s := newTestCache(t)
 	s.put(1)
 	id, _ := kilobyte(1)
 	if err := os.WriteFile(filepath.Join(s.dir, id.String()), []byte("else"), 0o600); err != nil {
@@ -110,7 +110,7 @@ func TestADamagedBlockIsNotServedFromTheCache(t *testing.T) {
 }
 
 func TestTheCacheYieldsToWhatWouldBeMissed(t *testing.T) {
-	s := newShelf(t)
+	s := newTestCache(t)
 	s.put(1, 2)
 	if s.Yield(1 << 62); s.Bytes() != 0 || s.files() != 0 {
 		t.Errorf("%d bytes are left in %d files", s.Bytes(), s.files())
@@ -121,7 +121,7 @@ func TestTheCacheYieldsToWhatWouldBeMissed(t *testing.T) {
 }
 
 func TestManyReadersShareACache(t *testing.T) {
-	s := newShelf(t)
+	s := newTestCache(t)
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {

@@ -202,7 +202,7 @@ func TestAnyNodeTakesAWriteWhoseOwnersAreAllAway(t *testing.T) {
 			t.Errorf("%d copies, want one with each of the nodes on this side", receipt.Copies)
 		}
 		if got := c.on(id(0)).Totals(); got.Hints != 1 || got.HintBytes == 0 {
-			t.Errorf("the stand-in counts %+v", got)
+			t.Errorf("the hint holder counts %+v", got)
 		}
 		if _, err := c.on(id(0)).Write(ctx, remove(key(int(k.Slot), "unseen"))); !errors.Is(err, store.ErrUnavailable) {
 			t.Errorf("removing what nobody here can see: %v", err)

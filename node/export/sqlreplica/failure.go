@@ -16,7 +16,7 @@ import (
 // ErrShared is returned if another program writes to the tables at the same time.
 var ErrShared = errors.New("another program has changed the tables meanwhile")
 
-// ErrForeign is returned if a table is there that no mirror has made.
+// ErrForeign is returned if a table is there that no replica has made.
 var ErrForeign = errors.New("the database has a table of another program")
 
 // Failure is an error of the database, not of the feed.

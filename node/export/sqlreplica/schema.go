@@ -112,7 +112,7 @@ func column(c tables.Column, d dialect) string {
 func literal(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
 // shape describes the tables, one a line, so that a later program finds out what is new.
-func (m *Mirror) shape() string {
+func (m *Replica) shape() string {
 	var b strings.Builder
 	for _, t := range tables.All() {
 		b.WriteString(t.Name)
@@ -127,12 +127,12 @@ func (m *Mirror) shape() string {
 	return b.String()
 }
 
-// progress is the table that says where a mirror is.
+// progress is the table that says where a replica is.
 const progress = "grapevine_replica"
 
-// prepare creates the tables, and finds out where the mirror is. If they lack columns or tables
+// prepare creates the tables, and finds out where the replica is. If they lack columns or tables
 // of this build, or the choice of direct posts differs, these are added and everything is taken anew.
-func (m *Mirror) prepare(ctx context.Context) error {
+func (m *Replica) prepare(ctx context.Context) error {
 	there, err := m.db.tables(ctx)
 	if err != nil {
 		return err
@@ -161,8 +161,8 @@ func (m *Mirror) prepare(ctx context.Context) error {
 }
 
 // create makes the tables as this build has them, all of them empty. Of those that are there, a
-// mirror has made the ones in the shape. They are changed and not replaced, because of views.
-func (m *Mirror) create(ctx context.Context, there map[string][]string, shape string) error {
+// replica has made the ones in the shape. They are changed and not replaced, because of views.
+func (m *Replica) create(ctx context.Context, there map[string][]string, shape string) error {
 	made := map[string]bool{}
 	for line := range strings.Lines(shape) {
 		name, _, _ := strings.Cut(strings.TrimSpace(line), " ")

@@ -39,8 +39,8 @@ type statement struct {
 	args []any
 }
 
-// Mirror is a database that follows a cluster.
-type Mirror struct {
+// Replica is a database that follows a cluster.
+type Replica struct {
 	to     string
 	db     database // nil while the connection is lost
 	direct bool
@@ -56,7 +56,7 @@ type Mirror struct {
 	rows       int
 }
 
-// Progress says how far a mirror is.
+// Progress says how far a replica is.
 type Progress struct {
 	Changes int `json:"changes"` // taken since the database was opened
 	Rows    int `json:"rows"`    // written for them
@@ -65,8 +65,8 @@ type Progress struct {
 
 // Open opens a database, sqlite:FILE or a URL that begins with postgres://, and creates or
 // completes its tables. Direct says that it is to have direct posts.
-func Open(ctx context.Context, to string, direct bool) (*Mirror, error) {
-	m := &Mirror{to: to, direct: direct, puts: map[*tables.Table]string{}, ends: map[*tables.Table]string{}}
+func Open(ctx context.Context, to string, direct bool) (*Replica, error) {
+	m := &Replica{to: to, direct: direct, puts: map[*tables.Table]string{}, ends: map[*tables.Table]string{}}
 	for _, t := range tables.All() {
 		m.puts[t], m.ends[t] = putting(t), ending(t)
 	}
@@ -78,7 +78,7 @@ func Open(ctx context.Context, to string, direct bool) (*Mirror, error) {
 
 // connect opens the database and reads the cursor there: a commit whose reply was lost may stand,
 // and after a failover the last ones may be missing.
-func (m *Mirror) connect(ctx context.Context) (err error) {
+func (m *Replica) connect(ctx context.Context) (err error) {
 	switch scheme, rest, _ := strings.Cut(m.to, ":"); scheme {
 	case "sqlite":
 		m.db, err = openSQLite(ctx, rest)
@@ -97,7 +97,7 @@ func (m *Mirror) connect(ctx context.Context) (err error) {
 }
 
 // Close closes the database.
-func (m *Mirror) Close() error {
+func (m *Replica) Close() error {
 	db := m.db
 	if m.db = nil; db == nil {
 		return nil
@@ -108,7 +108,7 @@ func (m *Mirror) Close() error {
 // Follow takes changes until ctx ends or the node ends the feed, which returns io.EOF. With once, it
 // returns nil when the tables have everything that the cluster had. Errors of the database are
 // Failures; after a transient one, the next call connects again.
-func (m *Mirror) Follow(ctx context.Context, feed Feed, once bool) error {
+func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 	if m.db == nil {
 		if err := m.connect(ctx); err != nil {
 			return err
@@ -134,11 +134,11 @@ func (m *Mirror) Follow(ctx context.Context, feed Feed, once bool) error {
 	return err
 }
 
-// enough is how many statements are committed together while the mirror is behind.
+// enough is how many statements are committed together while the replica is behind.
 const enough = 5000
 
 // take adds a change, and commits if it is time.
-func (m *Mirror) take(ctx context.Context, c client.Change) error {
+func (m *Replica) take(ctx context.Context, c client.Change) error {
 	var err error
 	switch c.Op {
 	case social.OpPut:
@@ -169,7 +169,7 @@ func (m *Mirror) take(ctx context.Context, c client.Change) error {
 }
 
 // put replaces the rows of an object.
-func (m *Mirror) put(c client.Change) error {
+func (m *Replica) put(c client.Change) error {
 	rows, err := tables.Rows(c.Type, c.Object)
 	if err != nil {
 		return err
@@ -193,7 +193,7 @@ func (m *Mirror) put(c client.Change) error {
 }
 
 // end removes the rows of an object. What belongs to it goes with it.
-func (m *Mirror) end(c client.Change) error {
+func (m *Replica) end(c client.Change) error {
 	for _, t := range tables.Of(c.Type) {
 		if t.Key == t.ID {
 			return m.endIn(t, c.ID)
@@ -202,7 +202,7 @@ func (m *Mirror) end(c client.Change) error {
 	return nil
 }
 
-func (m *Mirror) endIn(t *tables.Table, id string) error {
+func (m *Replica) endIn(t *tables.Table, id string) error {
 	parts, err := t.Parts(id)
 	if err != nil {
 		return err
@@ -216,7 +216,7 @@ func (m *Mirror) endIn(t *tables.Table, id string) error {
 }
 
 // reset removes the accounts of a span, and with them everything that they made.
-func (m *Mirror) reset(c client.Change) error {
+func (m *Replica) reset(c client.Change) error {
 	var span social.Span
 	if err := json.Unmarshal(c.Object, &span); err != nil {
 		return err
@@ -226,7 +226,7 @@ func (m *Mirror) reset(c client.Change) error {
 }
 
 // commit writes what waits, together with the cursor behind it.
-func (m *Mirror) commit(ctx context.Context, cursor string) error {
+func (m *Replica) commit(ctx context.Context, cursor string) error {
 	now := m.db.dialect().value(time.Now().UTC().Truncate(time.Millisecond))
 	all := append(m.waiting, statement{
 		"UPDATE " + progress + " SET place = ?, behind = ?, updated_at = ? WHERE place = ?", []any{cursor, m.progress.Behind, now, m.cursor},

@@ -58,7 +58,7 @@ func post(cursor, id, author string, tags ...string) client.Change {
 	return put(cursor, social.TypePost, id, social.Post{ID: id, Author: author, Text: "a\x00b", Visibility: social.Public, CreatedAt: at, Tags: tags})
 }
 
-// promises are what a mirror does in each database.
+// promises are what a replica does in each database.
 var promises = map[string]func(t *testing.T, to string){
 	"the tables have what the feed told":            theTablesHaveWhatTheFeedTold,
 	"a replica goes on where its rows are":          aReplicaGoesOnWhereItsRowsAre,
@@ -80,7 +80,7 @@ func TestSQLiteKeepsThePromises(t *testing.T) {
 	}
 }
 
-func open(t *testing.T, to string) *Mirror {
+func open(t *testing.T, to string) *Replica {
 	t.Helper()
 	m, err := Open(t.Context(), to, false)
 	if err != nil {
@@ -90,7 +90,7 @@ func open(t *testing.T, to string) *Mirror {
 	return m
 }
 
-func (m *Mirror) follow(t *testing.T, s *script) {
+func (m *Replica) follow(t *testing.T, s *script) {
 	t.Helper()
 	if err := m.Follow(t.Context(), s.changes, false); !errors.Is(err, io.EOF) {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func (m *Mirror) follow(t *testing.T, s *script) {
 }
 
 // asked returns the answer to a question, with its columns joined.
-func (m *Mirror) asked(t *testing.T, sql string, columns int) string {
+func (m *Replica) asked(t *testing.T, sql string, columns int) string {
 	t.Helper()
 	rows, err := m.db.query(t.Context(), sql, columns)
 	if err != nil || len(rows) != 1 {
@@ -231,7 +231,7 @@ func tablesOfAnotherProgramStayAsTheyAre(t *testing.T, to string) {
 }
 
 // change executes statements without values.
-func (m *Mirror) change(t *testing.T, all ...string) {
+func (m *Replica) change(t *testing.T, all ...string) {
 	t.Helper()
 	for _, sql := range all {
 		if err := m.db.run(t.Context(), []statement{{sql: sql}}); err != nil {

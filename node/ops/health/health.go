@@ -40,7 +40,7 @@ type View struct {
 // Contact is how one node sees another member of the ring.
 type Contact = client.Contact
 
-// ViewOf returns what a node's report tells the verdict.
+// ViewOf returns what a node's report tells of its health.
 func ViewOf(r client.NodeReport) View {
 	v := View{Member: r.Member, Sees: r.Sees}
 	if r.Health == nil {
@@ -69,9 +69,9 @@ const Gone = "gone"
 // Counts reports whether a node is a member of the ring, so that its absence matters.
 func Counts(m client.Member) bool { return m.RingState != Gone && m.RingState != "" }
 
-// Of returns the verdict on a cluster. Its lists are never nil.
-func Of(s Reports) client.Verdict {
-	v := client.Verdict{Problems: []client.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
+// Of returns the health of a cluster. Its lists are never nil.
+func Of(s Reports) client.ClusterHealth {
+	v := client.ClusterHealth{Problems: []client.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
 	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreigners(), s.apart(), s.divided(), s.complaints(), s.thin())...)
 	for i := range v.Problems {
 		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, client.HealthDegraded)
@@ -136,7 +136,7 @@ func (s Reports) Alive(id string) bool {
 	})
 }
 
-// IsSilent reports whether the verdict has a finding for this node because it does not
+// IsSilent reports whether Of has a finding for this node because it does not
 // answer.
 func (s Reports) IsSilent(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool { return v.Member.ID == id && s.isSilent(v) })

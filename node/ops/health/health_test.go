@@ -9,7 +9,7 @@ import (
 	"grapevine/node/client"
 )
 
-// cluster returns the sight of a healthy cluster of n nodes, with n partitions that all
+// cluster returns the reports of a healthy cluster of n nodes, with n partitions that all
 // nodes own.
 func cluster(n int) Reports {
 	ids := []string{"node-a", "node-b", "node-c", "node-d", "node-e"}[:n]

@@ -58,8 +58,8 @@ func (n Names) replace(text string, places map[string]string) string {
 	})
 }
 
-// call puts names into a verdict.
-func (s Reports) call(v *client.Verdict) {
+// call puts names into the findings.
+func (s Reports) call(v *client.ClusterHealth) {
 	members := make([]client.Member, len(s.Nodes))
 	for i, n := range s.Nodes {
 		members[i] = n.Member

@@ -395,7 +395,7 @@ func (e *explanation) judgePlace(place client.ExplainedPlace, say func(string, .
 		case h.Role == roleOwner && !h.CaughtUp:
 			say("partition %d: node %s is catching up and passes reads on to the other owners", place.Partition, short)
 		case h.Role == roleOther:
-			say("partition %d: node %s is no owner but has %d writes of it: as a stand-in, or until the owners have proved theirs", place.Partition, short, h.Writes)
+			say("partition %d: node %s is no owner but has %d writes of it: as hints, or until the owners have proved theirs", place.Partition, short, h.Writes)
 		}
 		if h.Answers && h.Role == roleOwner {
 			answering++

@@ -146,7 +146,7 @@ func (s *Service) answerReportOf(ctx context.Context, _ p2p.NodeID, request []by
 }
 
 // report is a node's description of itself for an overview: the part that the console
-// shows, and the part that only the verdict needs.
+// shows, and the part that only health.Of needs.
 type report struct {
 	client.NodeReport
 	Cluster string `json:"cluster,omitempty"`
@@ -154,7 +154,7 @@ type report struct {
 	Whole   []byte `json:"whole,omitempty"` // a standing; nil from earlier builds
 }
 
-// view returns the input for the verdict.
+// view returns the input of health.Of.
 func (r report) view() health.View {
 	v := health.ViewOf(r.NodeReport)
 	v.Cluster, v.Digest = r.Cluster, r.Digest

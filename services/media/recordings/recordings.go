@@ -29,7 +29,7 @@ type format func(*bufio.Reader) (part, error)
 const peekBytes = 1 << 16
 
 // Clean returns what r has, in the same length, without what it tells besides. Kind is a media
-// type. What cannot be read stays as it is from there on. Tracks of MP4 stay: see Besides.
+// type. What cannot be read stays as it is from there on. Tracks of MP4 stay: see DataTracks.
 func Clean(kind string, r io.Reader) io.Reader {
 	var next format
 	switch {

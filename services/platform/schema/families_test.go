@@ -104,11 +104,11 @@ func TestAnActAndItsReverseRowAreFoundFromEachOther(t *testing.T) {
 	}
 	for f, k := range schema.Kinds() {
 		if k.IsReverse() && !reverses[f] {
-			t.Errorf("family %d, %s, is a mirror that this test does not know", f, k.Name)
+			t.Errorf("family %d, %s, is a reverse index row that this test does not know", f, k.Name)
 		}
 	}
 	if _, _, ok := schema.Pair(schema.Post(user)); ok {
-		t.Error("a post has a mirror")
+		t.Error("a post has a reverse index row")
 	}
 }
 

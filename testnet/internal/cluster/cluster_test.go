@@ -22,7 +22,7 @@ import (
 // stores the cuts it is told in its data directory, and serves until SIGTERM.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "node" {
-		if err := standIn(os.Args[2:]); err != nil {
+		if err := fakeNode(os.Args[2:]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func standIn(args []string) error {
+func fakeNode(args []string) error {
 	flags := flag.NewFlagSet("node", flag.ContinueOnError)
 	data := flags.String("data", "", "")
 	addr := flags.String("http", "", "")

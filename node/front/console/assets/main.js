@@ -3,7 +3,7 @@
 import { age, button, byID, el, empty, icon, say } from './dom.js';
 import { get, isApart, logOut, part, remember, viewer } from './api.js';
 import { connect } from './stream.js';
-import { change, face, nameOf, person, shelf, write } from './posts.js';
+import { change, face, nameOf, person, keptViews, write } from './posts.js';
 import { help, press } from './keys.js';
 import { search, trends } from './search.js';
 import { confirmation, reset, welcome } from './welcome.js';
@@ -86,7 +86,7 @@ function menu() {
 }
 
 let shown = {}, turn = 0;
-const maxShelf = 12; // views that Back returns to as they were
+const maxKeptViews = 12; // views that Back returns to as they were
 
 function take(event, data) {
   if (event === 'state') {
@@ -165,7 +165,7 @@ async function show(from) {
   document.querySelectorAll('dialog').forEach((d) => d.close());
   drawNav();
   const main = byID('main');
-  const left = from === 'history' && key !== shown.key && shelf.get(key);
+  const left = from === 'history' && key !== shown.key && keptViews.get(key);
   let next = left;
   if (!left) {
     main.ariaBusy = 'true';
@@ -196,11 +196,11 @@ async function show(from) {
   dispatchEvent(new Event('shown'));
 }
 
-// keep puts a view on the shelf, unless it ends when it is left.
+// keep remembers a view for Back, unless it ends when it is left.
 function keep(key, next) {
-  shelf.delete(key);
-  if (!next.close) shelf.set(key, next);
-  if (shelf.size > maxShelf) shelf.delete(shelf.keys().next().value);
+  keptViews.delete(key);
+  if (!next.close) keptViews.set(key, next);
+  if (keptViews.size > maxKeptViews) keptViews.delete(keptViews.keys().next().value);
 }
 
 function decode(text) {
@@ -266,7 +266,7 @@ addEventListener('account', () => {
   drawNav();
   if (viewer()?.id === user) return;
   user = viewer()?.id;
-  shelf.clear();
+  keptViews.clear();
   show();
 });
 addEventListener('keydown', press);

@@ -160,12 +160,12 @@ export function arrange(box, posts, optionsOf = () => ({})) {
   had.forEach((node) => node.remove());
 }
 
-// shelf has the views that Back returns to.
-export const shelf = new Map();
+// keptViews has the views that Back returns to.
+export const keptViews = new Map();
 
 // change applies a change of a post wherever it is shown; undefined removes it.
 export function change(id, how) {
-  for (const root of [document, ...[...shelf.values()].map((v) => v.node)]) {
+  for (const root of [document, ...[...keptViews.values()].map((v) => v.node)]) {
     for (const node of root.querySelectorAll(`[data-post="${CSS.escape(id)}"]`)) {
       const shown = how?.(node.post.reposted ?? node.post);
       if (!shown) node.remove();

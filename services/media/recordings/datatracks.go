@@ -17,10 +17,10 @@ type Span struct{ From, Size int64 }
 // ErrUnclear is returned for a film that has such tracks, but does not say in tables where they lie.
 var ErrUnclear = errors.New("recordings: a track cannot be found")
 
-// Besides returns where a film has tracks that are neither pictures nor sound. Cameras and drones
+// DataTracks returns where a film has tracks that are neither pictures nor sound. Cameras and drones
 // record their way in such tracks, as data or as subtitles. They are known only when the whole file
 // is there, since most cameras write at its end where everything lies.
-func Besides(kind string, r io.ReadSeeker) ([]Span, error) {
+func DataTracks(kind string, r io.ReadSeeker) ([]Span, error) {
 	if !isMP4(kind) {
 		return nil, nil
 	}
@@ -31,8 +31,8 @@ func Besides(kind string, r io.ReadSeeker) ([]Span, error) {
 	if f.others && f.fragments {
 		return nil, ErrUnclear
 	}
-	slices.SortFunc(f.besides, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
-	return f.besides, nil
+	slices.SortFunc(f.dataTracks, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	return f.dataTracks, nil
 }
 
 // Blank returns what r has, with zeros in some spans, which are in order.
@@ -64,9 +64,9 @@ var within = map[string]string{
 // film finds tracks.
 type film struct {
 	*source
-	fragments bool
-	others    bool // there are tracks besides pictures and sound
-	besides   []Span
+	fragments  bool
+	others     bool // there are tracks besides pictures and sound
+	dataTracks []Span
 }
 
 // read reads the boxes in another one. Track has those of the present track, by their names. What
@@ -162,7 +162,7 @@ func (f *film) locate(track map[string]box) error {
 			}
 		}
 		if from >= 0 && from <= math.MaxInt64-size {
-			f.besides = append(f.besides, Span{from, size})
+			f.dataTracks = append(f.dataTracks, Span{from, size})
 		}
 	}
 	return nil

@@ -38,31 +38,31 @@ func track(handler string, sizes, chunks []uint32) []byte {
 }
 
 // A drone has written its places between the pictures, and says at the end where all of it lies.
-func TestTracksBesidesPicturesAndSoundAreBlank(t *testing.T) {
+func TestDataTracksAreBlank(t *testing.T) {
 	t.Parallel()
 	film := mp4Box("mdat", []byte("PICTURE1 48.8N 2.2E PICTURE2 48.9N "))
 	moov := mp4Box("moov", track("vide", []uint32{5, 4, 5, 4}, []uint32{8, 28}), track("meta", []uint32{6, 5, 6}, []uint32{17, 37}))
 	file := slices.Concat(film, moov)
-	besides, err := recordings.Besides("video/mp4", bytes.NewReader(file))
+	dataTracks, err := recordings.DataTracks("video/mp4", bytes.NewReader(file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got bytes.Buffer
-	if _, err := got.ReadFrom(recordings.Blank(bytes.NewReader(file), besides)); err != nil {
+	if _, err := got.ReadFrom(recordings.Blank(bytes.NewReader(file), dataTracks)); err != nil {
 		t.Fatal(err)
 	}
 	zeros := func(n int) string { return strings.Repeat("\x00", n) }
 	if want := string(film[:8]) + "PICTURE1 " + zeros(11) + "PICTURE2 " + zeros(6) + string(moov); got.String() != want {
-		t.Errorf("%v makes %q of %q", besides, got.Bytes()[:len(film)], film)
+		t.Errorf("%v makes %q of %q", dataTracks, got.Bytes()[:len(film)], film)
 	}
 
 	fragments := slices.Concat(moov, mp4Box("moof"), film)
-	if _, err := recordings.Besides("video/mp4", bytes.NewReader(fragments)); !errors.Is(err, recordings.ErrUnclear) {
+	if _, err := recordings.DataTracks("video/mp4", bytes.NewReader(fragments)); !errors.Is(err, recordings.ErrUnclear) {
 		t.Errorf("in fragments: %v", err)
 	}
 }
 
-func FuzzBesides(f *testing.F) {
+func FuzzDataTracks(f *testing.F) {
 	for _, name := range []string{"film.mp4", "phone.mov", "sound.m4a"} {
 		file, err := os.ReadFile("testdata/" + name)
 		if err != nil {
@@ -72,12 +72,12 @@ func FuzzBesides(f *testing.F) {
 	}
 	f.Add(mp4Box("moov", track("meta", []uint32{6, 5, 6}, []uint32{17, 37})))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		besides, err := recordings.Besides("video/mp4", bytes.NewReader(file))
+		dataTracks, err := recordings.DataTracks("video/mp4", bytes.NewReader(file))
 		if err != nil {
 			return
 		}
 		var got bytes.Buffer
-		if _, err := got.ReadFrom(recordings.Blank(bytes.NewReader(file), besides)); err != nil || got.Len() != len(file) {
+		if _, err := got.ReadFrom(recordings.Blank(bytes.NewReader(file), dataTracks)); err != nil || got.Len() != len(file) {
 			t.Errorf("%d bytes became %d, %v", len(file), got.Len(), err)
 		}
 	})

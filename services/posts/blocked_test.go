@@ -109,7 +109,7 @@ func TestBlocksHidePostsAndTheirRepostsEverywhereAndMutesInTimelines(t *testing.
 	r.muted = map[[2]string]bool{{f.bob.User, f.eve.User}: true}
 	check("eve muted", "1111", "1100")
 	r.muted, r.blocked = nil, map[[2]string]bool{{f.bob.User, f.ann.User}: true}
-	check("ann barred", "0010", "0010")
+	check("ann blocked", "0010", "0010")
 	like := store.Mutation{Key: schema.Like(eves.ID, f.ann.User), Op: store.Put}
 	if _, err := f.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{like}}); err != nil {
 		t.Fatal(err)
