@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkLeaseAmong measures how long a lease takes, through HTTP, on a node with 1,000 waiting
-// jobs and on one with 100,000. They take turns, and the ratio of their medians should be about 1.
+// jobs and on one with 100,000. They take turns, and it reports the ratio of their medians.
 func BenchmarkLeaseAmong(b *testing.B) {
 	few, many := withJobs(b, 1000), withJobs(b, 100_000)
 	for _, most := range []int{1, 100} {
