@@ -2,11 +2,11 @@ package badgerdb
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
+	"math"
 	"slices"
-	"strings"
 	"sync"
-	"unsafe"
 
 	"github.com/tidwall/btree"
 
@@ -19,16 +19,21 @@ const bufferBytes, idleBytes = 32 << 20, 2 << 20
 
 // buffer holds the operations that will become one version of Badger, in the order of their
 // keys. It only grows, so a state of it is a number of entries. There is one writer.
+//
+// Keys with the same first four bytes form a run. Most runs are short, and most keys are the
+// last of theirs, so an insertion touches little memory. Entries have no pointers for the
+// garbage collector to follow. With one B-tree of all keys, a durable post costs an eighth more.
 type buffer struct {
 	version uint64
 	data    []byte // what its journal has
 
 	mu      sync.RWMutex
-	entries []entry                  // in the order of writing
-	newest  btree.Map[string, int32] // the last entry of each key
+	entries []entry // in the order of writing
+	runs    map[int64]*run
+	heads   btree.Set[int64] // of the runs
 }
 
-// entry is an operation.
+// entry is an operation. With a fifth field, the compiler would not keep it in registers.
 type entry struct {
 	key, value, end uint32 // offsets in data; the value of a delete has the length -1
 	before          int32  // the entry that it replaces, or none
@@ -39,7 +44,7 @@ func (e entry) deletes() bool { return e.end < e.value }
 const none = -1
 
 func newBuffer(version uint64, data []byte) *buffer {
-	return &buffer{version: version, data: data}
+	return &buffer{version: version, data: data, runs: map[int64]*run{}}
 }
 
 // appendOp encodes an operation: the length of its key; 0 for a delete, or one more than the
@@ -63,10 +68,7 @@ func (b *buffer) add(from, to int) layer {
 		e := entry{key: uint32(from + n + m), before: none}
 		e.value = e.key + uint32(key)
 		e.end = e.value + uint32(value) - 1
-		if before, ok := b.newest.Set(asString(b.key(e)), int32(len(b.entries))); ok {
-			e.before = before
-		}
-		b.entries = append(b.entries, e)
+		b.insert(e)
 		from = int(max(e.value, e.end))
 	}
 	return b.all()
@@ -75,11 +77,119 @@ func (b *buffer) add(from, to int) layer {
 // all returns the present state. Only the writer calls it.
 func (b *buffer) all() layer { return layer{b, int32(len(b.entries))} }
 
-// asString returns bytes that do not change as a string, without a copy.
-func asString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+func (b *buffer) insert(e entry) {
+	key, number := b.key(e), int32(len(b.entries))
+	head := headOf(key)
+	r := b.runs[head]
+	if r == nil {
+		r = &run{prefix: key}
+		b.runs[head] = r
+		b.heads.Insert(head)
+	}
+	r.admit(key)
+	if short := r.abbreviate(key); short > r.last {
+		r.keys, r.last = append(roomy(r.keys), abbreviated{short, number}), short
+	} else if at, found := b.search(r, key); found {
+		e.before, r.keys[at].entry = r.keys[at].entry, number
+	} else {
+		r.keys = slices.Insert(roomy(r.keys), at, abbreviated{short, number})
+	}
+	b.entries = append(roomy(b.entries), e)
+}
+
+// roomy doubles a slice that is full, which append would copy many more times.
+func roomy[T any](s []T) []T {
+	if len(s) < cap(s) {
+		return s
+	}
+	return slices.Grow(s, len(s))
+}
 
 func (b *buffer) key(e entry) []byte   { return b.data[e.key:e.value:e.value] }
 func (b *buffer) value(e entry) []byte { return slices.Clip(b.data[e.value:max(e.value, e.end)]) }
+
+// headBytes is the length of a head: what the keys of a run begin with.
+const headBytes = 4
+
+// headOf returns the head of a key. It is wide enough for what lies before and after all heads.
+func headOf(key []byte) int64 {
+	var head [headBytes]byte
+	copy(head[:], key)
+	return int64(binary.BigEndian.Uint32(head[:]))
+}
+
+// run has the newest entry of each of its keys, in their order. Keys lie all over the buffer, and
+// reading one costs more than many comparisons. So a search compares abbreviations, and keys only
+// where these are equal.
+type run struct {
+	prefix []byte // with which all its keys begin
+	keys   []abbreviated
+	// With these copies, appending a key reads nothing but the run itself.
+	last uint64   // the abbreviation of its last key
+	room [40]byte // for the prefix, if that fits
+}
+
+type abbreviated struct {
+	short uint64
+	entry int32
+}
+
+// abbreviate returns the eight bytes of a key that follow the prefix.
+func (r *run) abbreviate(key []byte) uint64 {
+	if key = key[len(r.prefix):]; len(key) >= 8 {
+		return binary.BigEndian.Uint64(key)
+	}
+	var short [8]byte
+	copy(short[:], key)
+	return binary.BigEndian.Uint64(short[:])
+}
+
+// admit shortens the prefix of a run until a key begins with it.
+func (r *run) admit(key []byte) {
+	if bytes.HasPrefix(key, r.prefix) {
+		return
+	}
+	shared := 0
+	for shared < len(key) && key[shared] == r.prefix[shared] {
+		shared++
+	}
+	var front [8]byte // of every abbreviation: what the prefix loses
+	lost := copy(front[:], r.prefix[shared:])
+	for i, k := range r.keys {
+		r.last = binary.BigEndian.Uint64(front[:]) | k.short>>(8*lost)
+		r.keys[i].short = r.last
+	}
+	if r.prefix = r.prefix[:shared]; shared <= len(r.room) {
+		r.prefix = append(r.room[:0], r.prefix...)
+	}
+}
+
+// search returns where a key is in a run, or would be. It looks near the end first.
+func (b *buffer) search(r *run, key []byte) (at int, found bool) {
+	from, to := 0, len(r.keys)
+	switch bytes.Compare(key[:min(len(key), len(r.prefix))], r.prefix) {
+	case -1:
+		return from, false
+	case 1:
+		return to, false
+	}
+	for short, step := r.abbreviate(key), 1; from < to; step = min(4*step, to) {
+		at := max(to-step, (from+to)/2)
+		order := cmp.Compare(r.keys[at].short, short)
+		if order == 0 {
+			order = bytes.Compare(b.key(b.entries[r.keys[at].entry]), key)
+		}
+		switch order {
+		case 0:
+			return at, true
+		case -1:
+			from = at + 1
+		default:
+			to = at
+		}
+	}
+	return from, false
+}
 
 // layer is a buffer as it was when it had n entries. The zero layer is empty.
 type layer struct {
@@ -105,8 +215,10 @@ func (l layer) get(key []byte) (entry, bool) {
 	}
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	if number, ok := l.newest.Get(asString(key)); ok {
-		return l.seen(number)
+	if r := l.runs[headOf(key)]; r != nil {
+		if at, found := l.search(r, key); found {
+			return l.seen(r.keys[at].entry)
+		}
 	}
 	return entry{}, false
 }
@@ -149,28 +261,54 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	c.at, c.end = 0, 0
-	visit := func(key string, number int32) bool {
-		if !inclusive && key == string(from) {
-			return true
+	first := headOf(from)
+	if c.step < 0 && from == nil {
+		first = math.MaxInt64
+	}
+	for head, r := c.runFrom(first); r != nil; head, r = c.runFrom(head + int64(c.step)) {
+		i := 0
+		if head == first {
+			at, found := c.search(r, from)
+			i = c.start(at, found, inclusive)
+		} else if c.step < 0 {
+			i = len(r.keys) - 1
 		}
-		if !strings.HasPrefix(key, asString(c.prefix)) {
+		for ; i >= 0 && i < len(r.keys); i += c.step {
+			if c.end == len(c.read) || !bytes.HasPrefix(c.key(c.entries[r.keys[i].entry]), c.prefix) {
+				return
+			}
+			if e, ok := c.seen(r.keys[i].entry); ok {
+				c.read[c.end] = e
+				c.end++
+			}
+		}
+	}
+}
+
+// runFrom returns the first run from a head on, in the cursor's direction. It may leave out those
+// that have no key with the prefix, and returns nil at the end.
+func (c *cursor) runFrom(from int64) (head int64, r *run) {
+	if head = headOf(c.prefix); len(c.prefix) < headBytes {
+		walk := c.heads.Ascend
+		if head = none; c.step < 0 {
+			walk = c.heads.Descend
+		}
+		walk(from, func(first int64) bool {
+			head = first
 			return false
-		}
-		if e, ok := c.seen(number); ok {
-			c.read[c.end] = e
-			c.end++
-		}
-		return c.end < len(c.read)
+		})
+	} else if cmp.Compare(from, head) == c.step {
+		head = none
 	}
-	switch {
-	case c.step > 0:
-		c.newest.Ascend(asString(from), visit)
-	case from != nil:
-		c.newest.Descend(asString(from), visit)
-	default:
-		inclusive = true
-		c.newest.Reverse(visit)
+	return head, c.runs[head]
+}
+
+// start turns the result of a search into the first index in the cursor's direction.
+func (c *cursor) start(at int, found, inclusive bool) int {
+	if found && !inclusive || !found && c.step < 0 {
+		return at + c.step
 	}
+	return at
 }
 
 // before passes fn the rows that come before a key of a lower layer, and the row of that key if

@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// The keys begin alike, and some end in zeros.
+// The keys begin alike for longer than an abbreviation, in several places, and end in zeros.
 func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
 	t.Parallel()
 	keys := rapid.Custom(func(t *rapid.T) string {
@@ -38,7 +38,8 @@ func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
 	})
 }
 
-func TestABufferIsScannedInBothDirections(t *testing.T) {
+// A few heads are the least and the greatest, or belong to shorter keys.
+func TestABufferIsScannedAcrossItsRunsInBothDirections(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	key := func() string {
