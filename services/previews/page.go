@@ -33,7 +33,11 @@ func read(r io.Reader, contentType string) (social.Preview, error) {
 	if kind, _, err := mime.ParseMediaType(contentType); err != nil || kind != "text/html" && kind != "application/xhtml+xml" {
 		return social.Preview{}, errNoPage
 	}
-	said := decodedHead(r, contentType)
+	page := bufio.NewReader(r)
+	if _, err := page.Peek(1); err != nil {
+		return social.Preview{}, errNoPage // it is empty
+	}
+	said := decodedHead(page, contentType)
 	p := social.Preview{
 		Title:       clean(cmp.Or(said["og:title"], said["twitter:title"], said["title"]), social.MaxPreviewTitle),
 		Description: clean(cmp.Or(said["og:description"], said["twitter:description"], said["description"]), social.MaxPreviewDescription),
@@ -47,9 +51,8 @@ func read(r io.Reader, contentType string) (social.Preview, error) {
 
 // decodedHead is head for a page in any charset. That is the one of its byte order mark, of its
 // Content-Type, or of a meta element anywhere in its head; else UTF-8 if it is valid, or Windows-1252.
-func decodedHead(r io.Reader, contentType string) map[string]string {
-	page := bufio.NewReader(r)
-	mark, _ := page.Peek(3) // a page that cannot be read has no title
+func decodedHead(page *bufio.Reader, contentType string) map[string]string {
+	mark, _ := page.Peek(3) // or fewer
 	if known, _, certain := charset.DetermineEncoding(mark, contentType); certain {
 		return head(html.NewTokenizer(known.NewDecoder().Reader(page)))
 	}
