@@ -62,8 +62,9 @@ func TestPicturesOfPhonesComeOutUprightAndWithoutMetadata(t *testing.T) {
 	}
 
 	// Each of these is (200, 90, 60) on the left and (30, 160, 70) on the right. In its upper half,
-	// alpha.heic is transparent; striped.heic has a brighter second row.
-	for _, name := range []string{"striped.heic", "alpha.heic", "narrow.heic", "limited.heic", "cropped.avif"} {
+	// alpha.heic is transparent; striped.heic has a brighter second row. limited.heic and deep.heic,
+	// which has 10 bits, are BT.709 in the range of video.
+	for _, name := range []string{"striped.heic", "alpha.heic", "narrow.heic", "limited.heic", "deep.heic", "cropped.avif"} {
 		file, err := os.ReadFile("testdata/pictures/" + name)
 		if err != nil {
 			t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"image"
+	"maps"
 	"slices"
 
 	"golang.org/x/image/draw"
@@ -13,7 +14,8 @@ import (
 //
 //   - It returns a view of WebAssembly memory that it has already freed, and free has written its
 //     pointers over the first 24 bytes.
-//   - It upsamples 4:2:0 chroma, and takes that of the outermost pixels from the wrong places.
+//   - Unless the picture is a grid of tiles, it ignores the range and matrix of its YCbCr, takes the chroma
+//     of its border from the wrong places, and cannot always reduce it to 8 bits.
 //   - It expects rows as long as the picture is wide, but libheif's have at least 64 samples.
 //   - It drops transparency.
 const (
@@ -55,13 +57,7 @@ func (h *heif) decodeHEIC(decode Decoder) (image.Image, error) {
 func (h *heif) decodeItem(decode Decoder, item uint32) (*image.RGBA, error) {
 	const worthDecodingTwice = 2 << 20 // pixels
 	width, height := largest(h.of(item))
-	read := func(flipped bool) (image.Image, error) {
-		m, err := decode(bytes.NewReader(h.showing(item, flipped)))
-		if planes, ok := m.(*image.YCbCr); ok && isSubsampled(find(h.of(item), "hvcC")) {
-			repairBorder(planes, width, height)
-		}
-		return m, err
-	}
+	read := func(flipped bool) (image.Image, error) { return decode(bytes.NewReader(h.showing(item, flipped))) }
 	decoded, err := read(false)
 	if err != nil {
 		return nil, err
@@ -78,74 +74,26 @@ func (h *heif) decodeItem(decode Decoder, item uint32) (*image.RGBA, error) {
 	return m, nil
 }
 
-// chromaFormat is the byte of an HEVC configuration whose lowest two bits are 0 for grey, 1 for 4:2:0,
-// 2 for 4:2:2 and 3 for 4:4:4.
-const chromaFormat = 16
+var be = binary.BigEndian
 
-func isSubsampled(hvcC []byte) bool {
-	return len(hvcC) > chromaFormat && (hvcC[chromaFormat]&3 == 1 || hvcC[chromaFormat]&3 == 2)
+// version1 is the header of a box whose ids of items have four bytes.
+const version1 = 1 << 24
+
+// The bytes of an HEVC configuration that end in the chroma format (0 for grey, 3 for 4:4:4), and in the bits
+// of a sample beyond 8.
+const chromaFormat, extraBits = 16, 17
+
+// needsGrid reports whether a picture with an HEVC configuration is decoded correctly only as a tile. Grey of
+// 8 bits is not: the decoder fails on such tiles.
+func needsGrid(hvcC []byte) bool {
+	return len(hvcC) > extraBits && (hvcC[chromaFormat]&3 != 0 || hvcC[extraBits]&7 != 0)
 }
 
-// repairBorder gives the outermost pixels the chroma of their neighbours, which they share in the file.
-func repairBorder(m *image.YCbCr, width, height int) {
-	if m.SubsampleRatio != image.YCbCrSubsampleRatio444 || width < 2 || height < 2 {
-		return
-	}
-	for _, plane := range [][]byte{m.Cb, m.Cr} {
-		row := func(y int) []byte { return plane[y*m.CStride:][:width] }
-		copy(row(0), row(1))
-		copy(row(height-1), row(height-2))
-		for y := range height {
-			r := row(y)
-			r[0], r[width-1] = r[1], r[width-2]
-		}
-	}
-}
-
-// showing returns a file whose picture is an item as it is coded, without its cropping, rotation and
-// mirroring; or else upside down. The decoder is told to return it as 4:4:4, in rows of at least minStride.
+// showing returns a file whose picture has the pixels of an item, without its cropping, rotation
+// and mirroring; or else upside down.
 func (h *heif) showing(item uint32, flipped bool) []byte {
-	const version1, wideIndexes = 1 << 24, 1
-	be := binary.BigEndian
-	var ipco []byte
-	for i, p := range h.properties {
-		content := bytes.Clone(p.content)
-		switch {
-		case p.kind == "hvcC" && isSubsampled(content):
-			content[chromaFormat] |= 3
-		case p.kind == "ispe" && len(content) >= 8 && slices.Contains(h.associations[item], i):
-			be.PutUint32(content[4:], max(be.Uint32(content[4:]), minStride))
-		}
-		ipco = appendBox(ipco, p.kind, content)
-	}
-	ipco = appendBox(ipco, "imir", []byte{0})
-	ipma := be.AppendUint32(be.AppendUint32(nil, version1|wideIndexes), uint32(len(h.associations)))
-	for id, indexes := range h.associations {
-		if id == item || id == h.alpha {
-			indexes = slices.DeleteFunc(slices.Clone(indexes), func(i int) bool { return isTransform(h.properties[i].kind) })
-			if flipped {
-				indexes = append(indexes, len(h.properties))
-			}
-		}
-		ipma = append(be.AppendUint32(ipma, id), byte(len(indexes)))
-		for _, i := range indexes {
-			ipma = be.AppendUint16(ipma, uint16(i+1))
-		}
-	}
-
 	file := bytes.Clone(h.file)
-	meta := make([]byte, 4) // version and flags
-	for _, b := range metaBoxes(file) {
-		switch b.kind {
-		case "pitm":
-			b.content = be.AppendUint32(be.AppendUint32(nil, version1), item)
-		case "iprp":
-			b.content = appendBox(appendBox(nil, "ipco", ipco), "ipma", ipma)
-		case "iinf":
-			unhide(b.content)
-		}
-		meta = appendBox(meta, b.kind, b.content)
-	}
+	described := metaBoxes(file)
 	// Items are found by their offsets in the file. So the new description is appended, and the old
 	// one becomes free space.
 	at := 0
@@ -162,20 +110,120 @@ func (h *heif) showing(item uint32, flipped bool) []byte {
 		}
 		at = end
 	}
-	return appendBox(file[:at], "meta", meta)
+	const newItem = 0xfffe
+	grid := item
+	if needsGrid(find(h.of(item), "hvcC")) { // it becomes the only tile of a new one
+		grid = newItem
+	}
+	width, height := largest(h.of(item))
+	layout := be.AppendUint32(be.AppendUint32([]byte{0, 1, 0, 0}, uint32(width)), uint32(height)) // one row and one column
+	meta := make([]byte, 4)                                                                       // version and flags
+	for _, b := range described {
+		switch {
+		case b.kind == "pitm":
+			b.content = be.AppendUint32(be.AppendUint32(nil, version1), grid)
+		case b.kind == "iprp":
+			b.content = h.propertiesShowing(item, grid, flipped)
+		case b.kind == "iinf":
+			b.content = listShowing(b.content, item, grid)
+		case b.kind == "iloc" && grid != item:
+			b.content = withLocation(b.content, grid, at+8, len(layout))
+		case b.kind == "iref" && grid != item:
+			continue
+		}
+		meta = appendBox(meta, b.kind, b.content)
+	}
+	if grid != item {
+		tiles := be.AppendUint32(be.AppendUint16(be.AppendUint32(nil, grid), 1), item)
+		meta = appendBox(meta, "iref", appendBox(be.AppendUint32(nil, version1), "dimg", tiles))
+	}
+	return appendBox(appendBox(file[:at:at], "free", layout), "meta", meta)
 }
 
-func isTransform(property string) bool {
-	return property == "clap" || property == "irot" || property == "imir"
-}
+// propertiesShowing returns the properties for showing. They make the decoder return 4:4:4, in rows of at
+// least minStride.
+func (h *heif) propertiesShowing(item, grid uint32, flipped bool) []byte {
+	const wideIndexes = 1 // a flag
+	var ipco []byte
+	for _, p := range h.properties {
+		if p.kind == "hvcC" && needsGrid(p.content) {
+			p.content = bytes.Clone(p.content)
+			p.content[chromaFormat] |= 3
+		}
+		ipco = appendBox(ipco, p.kind, p.content)
+	}
+	width, height := largest(h.of(item))
+	ipco = appendBox(ipco, "ispe", be.AppendUint32(be.AppendUint32(make([]byte, 4), uint32(max(width, minStride))), uint32(height)))
+	ipco = appendBox(ipco, "imir", []byte{0})
+	size, flip := len(h.properties), len(h.properties)+1
 
-// unhide clears the flags of all items in a list, in place: a hidden one cannot be the picture.
-func unhide(iinf fields) {
-	countSize, _ := iinf.header()
-	iinf.next(countSize)
-	for _, item := range boxes(iinf) {
-		if len(item.content) >= 4 {
-			clear(item.content[1:4])
+	associations := maps.Clone(h.associations)
+	associations[item] = slices.DeleteFunc(slices.Clone(associations[item]), func(i int) bool {
+		return slices.Contains([]string{"clap", "irot", "imir"}, h.properties[i].kind)
+	})
+	associations[grid] = append(slices.DeleteFunc(associations[grid], func(i int) bool { return h.properties[i].kind == "ispe" }), size)
+	if flipped {
+		associations[grid] = append(associations[grid], flip)
+	}
+	ipma := be.AppendUint32(be.AppendUint32(nil, version1|wideIndexes), uint32(len(associations)))
+	for id, indexes := range associations {
+		ipma = append(be.AppendUint32(ipma, id), byte(len(indexes)))
+		for _, i := range indexes {
+			ipma = be.AppendUint16(ipma, uint16(i+1))
 		}
 	}
+	return appendBox(appendBox(nil, "ipco", ipco), "ipma", ipma)
+}
+
+// listShowing returns a list of items that has the grid, and hides none: a hidden one cannot be the picture.
+func listShowing(iinf fields, item, grid uint32) []byte {
+	countSize, _ := iinf.header()
+	iinf.next(countSize)
+	entries := boxes(iinf)
+	if grid != item {
+		entries = append(entries, box{"infe", append(be.AppendUint16([]byte{2, 0, 0, 0}, uint16(grid)), "\x00\x00grid\x00"...)})
+	}
+	list := be.AppendUint32(be.AppendUint32(nil, version1), uint32(len(entries)))
+	for _, e := range entries {
+		if len(e.content) >= 4 {
+			clear(e.content[1:4]) // its flags
+		}
+		list = appendBox(list, e.kind, e.content)
+	}
+	return list
+}
+
+// withLocation returns a table of locations that begins with one more item. The header of the table says how
+// many bytes each field has.
+func withLocation(iloc fields, item uint32, offset, length int) []byte {
+	if len(iloc) < 6 {
+		return iloc
+	}
+	version, offsetSize, lengthSize, baseSize := iloc[0], iloc[4]>>4, iloc[4]&15, iloc[5]>>4
+	var idSize, methodSize, indexSize byte = 2, 0, 0
+	if version >= 1 {
+		methodSize, indexSize = 2, iloc[5]&15
+	}
+	if version >= 2 {
+		idSize = 4
+	}
+	base := 0
+	if offsetSize == 0 {
+		base = offset
+	}
+	table, rest := bytes.Clone(iloc[:6]), iloc[6:]
+	put := func(size byte, n int) {
+		for ; size > 0; size-- {
+			table = append(table, byte(n>>(8*(size-1))))
+		}
+	}
+	put(idSize, int(rest.next(int(idSize)))+1) // how many there are
+	put(idSize, int(item))
+	put(methodSize+2, 0) // in this file
+	put(baseSize, base)
+	put(2, 1) // in one piece
+	put(indexSize, 0)
+	put(offsetSize, offset)
+	put(lengthSize, length)
+	return append(table, rest...)
 }
