@@ -47,7 +47,7 @@ func (v *queuesVerb) Run(c *console) error {
 	}
 	t := head("queue", "waiting", "leased", "done", "dead", "oldest", "paused")
 	for _, q := range page.Items {
-		t.add(q.Name, q.Waiting, q.Leased, q.Done, q.Dead, (time.Duration(q.Oldest) * time.Second).String(), yes(q.Paused))
+		t.add(q.Name, q.Waiting, q.Leased, q.Done, q.Dead, (time.Duration(q.Oldest) * time.Second).String(), map[bool]string{true: "yes", false: "no"}[q.Paused])
 	}
 	return c.show(page.Items, t)
 }
