@@ -149,8 +149,8 @@ func (w *world) mill(random *rand.Rand, acts int) {
 	}
 }
 
-// exportedAt is the time of an export.
-var exportedAt = regexp.MustCompile(`"exported_at":"[^"]*"`)
+// ofTheMoment matches what depends on when it is asked: the time of an export, and the age of a job.
+var ofTheMoment = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\d+`)
 
 // answers returns the replies to some viewers of all operations that change nothing, without
 // those about the cluster.
@@ -172,7 +172,7 @@ func (w *world) answers() []heard {
 		}
 		for i := range v.heard {
 			h := &v.heard[i]
-			h.question, h.said = fmt.Sprintf("%s %d: %s", viewer, i, h.question), exportedAt.ReplaceAllString(h.said, "")
+			h.question, h.said = fmt.Sprintf("%s %d: %s", viewer, i, h.question), ofTheMoment.ReplaceAllString(h.said, "")
 		}
 		all = append(all, v.heard...)
 	}

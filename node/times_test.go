@@ -7,8 +7,8 @@ import (
 )
 
 var (
-	timeText = regexp.MustCompile(`[^\\]("\d{4}-\d\d-\d\dT[^"\\]*")`)
-	goodTime = regexp.MustCompile(`^"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"$`)
+	timeText = regexp.MustCompile(`^\d{4}-\d\d-\d\dT[^\\]*$`)
+	goodTime = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$`)
 )
 
 // oddTimes returns the times in JSON that have other than three decimals, or another zone
@@ -18,9 +18,9 @@ func oddTimes(said, asked string) string {
 		asked += plain
 	}
 	var odd []string
-	for _, at := range timeText.FindAllStringSubmatch(said, -1) {
-		if !goodTime.MatchString(at[1]) && !strings.Contains(asked, strings.Trim(at[1], `"`)) {
-			odd = append(odd, at[1])
+	for at := range strings.SplitSeq(said, `"`) {
+		if len(at) > 10 && at[10] == 'T' && !goodTime.MatchString(at) && timeText.MatchString(at) && !strings.Contains(asked, at) {
+			odd = append(odd, `"`+at+`"`)
 		}
 	}
 	return strings.Join(odd, " ")

@@ -96,7 +96,7 @@ var rules = map[string]rule{
 	"add-to-list": {id: "others' lists", user: "ada"}, "remove-from-list": {id: "others' lists", user: "ada"},
 
 	"list-application-keys": {}, "create-application-key": {body: `{"application":"x"}`}, "revoke-application-keys": {body: `{"application":"x"}`},
-	"list-access-keys": {}, "create-access-key": {user: others}, "revoke-access-key": {user: others, id: "webhooks"},
+	"list-access-keys": {}, "create-access-key": {user: others}, "revoke-access-key": {user: others},
 
 	"list-webhooks": {}, "get-webhook": {id: "webhooks"}, "list-webhook-deliveries": {id: "webhooks"},
 	"create-webhook": {body: `{"url":"https://example.com/another","events":["like"]}`},
@@ -148,7 +148,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		values []string
 	}{
 		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", []string{"grape", "hush", "late"}},
-		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"node", []string{"node-a"}},
+		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
 		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)

@@ -132,8 +132,8 @@ func (v *viewing) leaf(op *apiOperation, path string) {
 }
 
 var (
-	anyID     = regexp.MustCompile(`[0-7][0-9A-HJKMNP-TV-Z]{25}`)
-	anyCursor = regexp.MustCompile(`"(next|prev)":"([^"<]+)"`)
+	anyNext   = regexp.MustCompile(`"next":"[^"<]+"`)
+	anyPrev   = regexp.MustCompile(`"prev":"[^"<]+"`)
 	anyCounts = regexp.MustCompile(`,"counts":{[^}]*}`)
 	anySecret = regexp.MustCompile(`"(secret|token)":"[^"]*"`)
 	anyPlace  = regexp.MustCompile(`("slot":|"partition":|"key":"|partition )\d+`)
@@ -144,16 +144,44 @@ var (
 // its time, which no two things share, a cursor that nobody can read by its length, and
 // what is random, such as where on the ring an account lies.
 func (v *viewing) nameless(text string) string {
-	text = anyID.ReplaceAllStringFunc(text, func(id string) string {
+	text = replaceIDs(text, func(id string) string {
 		return fmt.Sprintf("<%.3fs>", social.TimeOf(id).Sub(v.begun).Seconds())
 	})
-	text = anyCursor.ReplaceAllStringFunc(text, func(cursor string) string {
-		parts := anyCursor.FindStringSubmatch(cursor)
-		return fmt.Sprintf(`"%s":"<%d characters>"`, parts[1], len(parts[2]))
-	})
-	text = anyPlace.ReplaceAllString(text, "$1…") // an account gets a random slot
-	text = anyPlaces.ReplaceAllString(text, "$1") // and may share a partition with another
-	return anySecret.ReplaceAllString(text, `"$1":"…"`)
+	// Regular expressions would take most of the test's time if they saw every reply.
+	has := func(parts ...string) bool {
+		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+	}
+	for _, cursors := range []*regexp.Regexp{anyNext, anyPrev} {
+		text = cursors.ReplaceAllStringFunc(text, func(cursor string) string {
+			member, value, _ := strings.Cut(cursor, ":")
+			return fmt.Sprintf(`%s:"<%d characters>"`, member, len(value)-2)
+		})
+	}
+	if has(`"slot":`, "partition", `"key":`) {
+		text = anyPlace.ReplaceAllString(text, "$1…") // an account gets a random slot
+		text = anyPlaces.ReplaceAllString(text, "$1") // and may share a partition with another
+	}
+	if has(`"secret":`, `"token":`) {
+		text = anySecret.ReplaceAllString(text, `"$1":"…"`)
+	}
+	return text
+}
+
+// replaceIDs replaces each id in a text: 26 digits of Crockford's base 32, of which the first is below 8.
+func replaceIDs(text string, by func(id string) string) string {
+	var out strings.Builder
+	done, digits := 0, 0
+	for i := range len(text) {
+		c := text[i]
+		if digits++; (c < '0' || c > '9') && (c < 'A' || c > 'Z' || strings.IndexByte("ILOU", c) >= 0) {
+			digits = 0
+		}
+		if start := i - 25; digits >= 26 && text[start] < '8' {
+			out.WriteString(text[done:start] + by(text[start:i+1]))
+			done, digits = i+1, 0
+		}
+	}
+	return out.String() + text[done:]
 }
 
 // listens keeps what came by stream, and what comes when it resumes from its first event.

@@ -131,7 +131,7 @@ func (c *Client) RetryJob(ctx context.Context, id string) (out social.Job, err e
 func (c *Client) RetryDeadJobs(ctx context.Context, queue string) (retried int, _ error) {
 	for cursor := ""; ; {
 		var out social.RetriedJobs
-		err := c.call(ctx, "POST", queuePath(queue)+"/retry?cursor="+url.QueryEscape(cursor), nil, &out)
+		err := c.call(ctx, "POST", queuePath(queue)+"/retry?after="+url.QueryEscape(cursor), nil, &out)
 		if retried, cursor = retried+out.Retried, out.Next; err != nil || cursor == "" {
 			return retried, err
 		}

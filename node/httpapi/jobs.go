@@ -230,9 +230,9 @@ func (a *api) queueRoutes() {
 		Description: "Each gets as many attempts as a new one. A request retries thousands; if more are left, the reply has `next`.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
-		Cursor string `query:"cursor" maxLength:"2048" doc:"The next value of the previous reply."`
+		After string `query:"after" maxLength:"2048" doc:"The next value of the previous reply."`
 	}) (*bodyReply[social.RetriedJobs], error) {
-		return with(a.Jobs.RetryDead(ctx, viewer(ctx), in.Queue, in.Cursor))
+		return with(a.Jobs.RetryDead(ctx, viewer(ctx), in.Queue, in.After))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-queue", Method: http.MethodDelete, Path: queuesPath + "{queue}", Tags: tags,

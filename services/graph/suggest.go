@@ -73,9 +73,11 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 	return s.fill(ctx, user, viewer.User == user, ranked, cut.Limit)
 }
 
-// fill returns a page of the first candidates that can be shown.
+// fill returns a page of the first candidates that can be shown. It has a next only if another can
+// be, which would otherwise reveal a hidden account.
 func (s *Service) fill(ctx context.Context, user string, own bool, ranked []candidate, limit int) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
+	var last candidate
 	for len(ranked) > 0 {
 		chunk := ranked[:min(social.MaxPage, len(ranked))]
 		ranked = ranked[len(chunk):]
@@ -87,13 +89,11 @@ func (s *Service) fill(ctx context.Context, user string, own bool, ranked []cand
 			if item.User.ID == "" {
 				continue
 			}
-			page.Items = append(page.Items, item)
 			if len(page.Items) == limit {
-				if i+1 < len(chunk) || len(ranked) > 0 {
-					page.Next = chunk[i].cursor()
-				}
+				page.Next = last.cursor()
 				return page, nil
 			}
+			page.Items, last = append(page.Items, item), chunk[i]
 		}
 	}
 	return page, nil

@@ -68,7 +68,7 @@ type Queue struct {
 // RetriedJobs is the result of one request to retry the dead jobs of a queue.
 type RetriedJobs struct {
 	Retried int    `json:"retried" doc:"How many jobs are due again."`
-	Next    string `json:"next,omitempty" doc:"Present if dead jobs are left: repeat the request with it as cursor."`
+	Next    string `json:"next,omitempty" doc:"Present if dead jobs are left: repeat the request with it as after."`
 }
 
 // WorkerToken lets a program work on the jobs of one queue, and do nothing else.

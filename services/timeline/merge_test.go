@@ -152,7 +152,7 @@ func TestAnAuthorOutOfReachIsLeftOutAndTheRestShown(t *testing.T) {
 	})
 	p, err := f.Home(t.Context(), f.reader, everything, social.Cut{})
 	if err != nil || len(p.Items) != 1 || p.Items[0].ID != kept {
-		t.Errorf("%s, %v, want %s", p.Items, err, kept)
+		t.Errorf("%v, %v, want %v", p.Items, err, kept)
 	}
 }
 

@@ -281,11 +281,11 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 	}
 	newer, err := get(social.Cut{Cursor: "~" + social.NewID(0, time.UnixMilli(1000)), Limit: 5})
 	if err != nil || len(newer.Items) != 5 || newer.Items[4].ID != want[19] {
-		t.Errorf("the first of the span: %s, %v", newer.Items, err)
+		t.Errorf("the first of the span: %v, %v", newer.Items, err)
 	}
 	newer, err = get(social.Cut{Cursor: "~" + want[2], Limit: 5})
 	if err != nil || len(newer.Items) != 2 || newer.Items[0].ID != want[0] {
-		t.Errorf("the last of the span: %s, %v", newer.Items, err)
+		t.Errorf("the last of the span: %v, %v", newer.Items, err)
 	}
 }
 

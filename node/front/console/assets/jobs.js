@@ -49,7 +49,7 @@ function row(job, state, gone) {
 async function retryDead(name) {
   let retried = 0;
   for (let next = ''; next !== undefined;) {
-    const reply = await call('POST', `/v1/queues/${part(name)}/retry?cursor=${part(next)}`);
+    const reply = await call('POST', `/v1/queues/${part(name)}/retry?after=${part(next)}`);
     retried += reply.retried;
     next = reply.next;
   }
