@@ -113,12 +113,17 @@ func (m *Model) replies(id string) []string {
 	return ids
 }
 
-// publicReplies returns the number of public replies to a post, which is the reply count
-// that the API shows.
+// count returns how many of some users are not suspended.
+func (m *Model) count(users []string) int {
+	return len(slices.DeleteFunc(users, func(id string) bool { return m.users[id].suspended }))
+}
+
+// publicReplies returns the number of replies to a post that a visitor sees, which is the
+// reply count that the API shows.
 func (m *Model) publicReplies(id string) int {
 	n := 0
 	for _, reply := range m.replies(id) {
-		if m.posts[reply].visibility == social.Public {
+		if m.sees("", reply) {
 			n++
 		}
 	}

@@ -171,7 +171,10 @@ func (m *Model) extras(viewer string, p *post) extras {
 		e.votes = make([]int, len(options))
 	}
 	for voter, choice := range p.votes {
-		if e.votes[choice]++; voter == viewer {
+		if !m.users[voter].suspended {
+			e.votes[choice]++
+		}
+		if voter == viewer {
 			e.choices = []int{choice}
 		}
 	}

@@ -315,7 +315,7 @@ func (m *Model) aboutUser(ctx context.Context, viewer, id string) []question {
 		{"account " + id, func(c *client.Client) (any, error) {
 			a, err := c.Account(ctx, "@"+u.name)
 			return []any{a.ID, a.Username, a.DisplayName, a.Bio, a.Following, a.Followers, a.Friends}, err
-		}, []any{id, u.name, u.display, u.bio, len(u.follows), len(m.followers(id)), len(m.friends(id))}},
+		}, []any{id, u.name, u.display, u.bio, m.count(sorted(u.follows)), m.count(m.followers(id)), m.count(m.friends(id))}},
 		m.list(ctx, viewer, id, "following"), m.list(ctx, viewer, id, "followers"), m.list(ctx, viewer, id, "posts"),
 		m.people(ctx, "friends of "+id, m.friends(id), func(c *client.Client, cut social.Cut) (users, error) { return c.Friends(ctx, "@"+u.name, cut) }),
 	}
@@ -354,7 +354,7 @@ func (m *Model) aboutPost(ctx context.Context, viewer, id string) []question {
 			got, err := c.GetPost(ctx, id)
 			return view(got), err
 		}, []any{
-			post.author, w.text(), m.parent(viewer, w), post.repostOf, len(w.likes), len(w.reposts), m.publicReplies(w.id),
+			post.author, w.text(), m.parent(viewer, w), post.repostOf, m.count(sorted(w.likes)), m.count(sorted(reposters)), m.publicReplies(w.id),
 			w.likes[viewer], w.reposts[viewer] != "", m.extras(viewer, w),
 		}},
 		m.people(ctx, "likes of "+id, m.shown(viewer, w.likes), func(c *client.Client, cut social.Cut) (users, error) { return c.Likes(ctx, id, cut) }),
