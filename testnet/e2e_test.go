@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"os"
 	"os/exec"
@@ -22,16 +23,19 @@ type command struct {
 	data    string
 }
 
+// programDir holds the programs that the tests share. TestMain removes it.
+var programDir = filepath.Join(os.TempDir(), "testnet-test-"+rand.Text())
+
+var buildOnce = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", "build", "-ldflags=-s -w", "-o", programDir+"/", "grapevine/testnet", "grapevine/cmd/grapevine").CombinedOutput()
+})
+
 func build(t *testing.T) command {
 	t.Helper()
-	dir := t.TempDir()
-	c := command{t: t, self: filepath.Join(dir, "testnet"), program: filepath.Join(dir, "grapevine"), data: filepath.Join(dir, "run")}
-	for out, pkg := range map[string]string{c.self: "grapevine/testnet", c.program: "grapevine/cmd/grapevine"} {
-		if b, err := exec.Command("go", "build", "-o", out, pkg).CombinedOutput(); err != nil {
-			t.Fatalf("build %s: %v\n%s", pkg, err, b)
-		}
+	if out, err := buildOnce(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
 	}
-	return c
+	return command{t: t, self: filepath.Join(programDir, "testnet"), program: filepath.Join(programDir, "grapevine"), data: filepath.Join(t.TempDir(), "run")}
 }
 
 // env returns the environment, with a temporary directory that separates the test's

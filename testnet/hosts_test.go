@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/testnet/internal/cluster"
 	"grapevine/testnet/internal/torture/lab"
 )
 
@@ -28,7 +27,9 @@ import (
 func TestMain(m *testing.M) {
 	scenarios := map[string]func(hosts) error{"suspicion": aCutOffNodeSuspectsItself, "proxy": aProxyTurnsToTheOthers}
 	if len(os.Args) != 4 || scenarios[os.Args[1]] == nil {
-		os.Exit(m.Run())
+		m.Run()
+		os.RemoveAll(programDir)
+		return
 	}
 	if err := onHosts(os.Args[2], os.Args[3], scenarios[os.Args[1]]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -40,10 +41,7 @@ func TestOnSeparateHosts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real processes")
 	}
-	binary := filepath.Join(t.TempDir(), "grapevine")
-	if err := cluster.Build(t.Context(), binary); err != nil {
-		t.Fatal(err)
-	}
+	binary := build(t).program
 	t.Run("the status is whole, and a node that is cut off suspects itself", func(t *testing.T) {
 		t.Parallel()
 		runOnHosts(t, "suspicion", binary)

@@ -12,9 +12,11 @@ import (
 	"grapevine/testnet/internal/torture"
 )
 
-// earlier is the commit of the released build, from which clusters are upgraded to this
-// one.
-const earlier = "d0b393acfdf7"
+// The commits of the releases, from which clusters are upgraded to this build.
+const (
+	firstRelease  = "d0b393acfdf7"
+	latestRelease = "6ff370475a17"
+)
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {
@@ -23,7 +25,7 @@ type upgradeOptions struct {
 }
 
 func upgradeFlags(f *flag.FlagSet, o *options) {
-	f.StringVar(&o.upgrade.from, "from", earlier, "build the earlier program from this `commit`")
+	f.StringVar(&o.upgrade.from, "from", latestRelease, "build the earlier program from this `commit`")
 	f.IntVar(&o.nodes, "n", 3, "number of nodes")
 	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load goes on with each mix of builds")
 	f.Float64Var(&o.torture.rate, "rate", 60, "acts of users a second")

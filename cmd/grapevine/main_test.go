@@ -24,7 +24,15 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"grapevine": main})
+	testscript.Main(tidy{m}, map[string]func(){"grapevine": main})
+}
+
+// tidy removes the program after the tests.
+type tidy struct{ *testing.M }
+
+func (m tidy) Run() int {
+	defer os.RemoveAll(programDir)
+	return m.M.Run()
 }
 
 // TestTheCommandDoesAsItsManualSays runs testdata/script/*.txt, which also serve as a

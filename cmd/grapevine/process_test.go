@@ -2,12 +2,14 @@ package main
 
 import (
 	"bufio"
+	"crypto/rand"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,14 +17,20 @@ import (
 	"grapevine/node/config"
 )
 
-// build builds the program, without the race detector, and returns its path.
+// programDir holds the program that the tests share. TestMain removes it.
+var programDir = filepath.Join(os.TempDir(), "grapevine-test-"+rand.Text())
+
+var buildOnce = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", "build", "-ldflags=-s -w", "-o", programDir+"/", ".").CombinedOutput()
+})
+
+// build returns the path of the program, built without the race detector.
 func build(t *testing.T) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "grapevine")
-	if out, err := exec.Command("go", "build", "-o", program, ".").CombinedOutput(); err != nil {
+	if out, err := buildOnce(); err != nil {
 		t.Fatalf("build: %v: %s", err, out)
 	}
-	return program
+	return filepath.Join(programDir, "grapevine")
 }
 
 // started is a node that a test has started.

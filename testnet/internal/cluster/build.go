@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -27,19 +28,15 @@ var ErrNotHere = errors.New("cluster: the commit cannot be built here")
 
 // BuildCommit builds cmd/grapevine as it was at a commit to the absolute path binary, and
 // returns the commit's full id. It extracts the source from the repository of the working
-// directory into a temporary directory.
+// directory into the user's cache directory.
 func BuildCommit(ctx context.Context, commit, binary string) (id string, err error) {
 	out, err := exec.CommandContext(ctx, "git", "rev-parse", "--verify", "--quiet", commit+"^{commit}").Output()
 	if err != nil {
 		return "", fmt.Errorf("%w: %s: %w; a whole clone has it: `git fetch --unshallow`", ErrNotHere, commit, err)
 	}
 	id = strings.TrimSpace(string(out))
-	source, err := os.MkdirTemp("", "grapevine-source-")
+	source, err := sourceOf(ctx, id)
 	if err != nil {
-		return "", fmt.Errorf("cluster: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(source)) }()
-	if err := checkOut(ctx, id, source); err != nil {
 		return "", err
 	}
 	list := exec.CommandContext(ctx, "go", "list", "-deps", "./cmd/grapevine")
@@ -47,12 +44,40 @@ func BuildCommit(ctx context.Context, commit, binary string) (id string, err err
 	if out, err := list.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("%w: modules of %s: %w\n%s", ErrNotHere, id, err, out)
 	}
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", binary, "./cmd/grapevine")
+	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", binary, "./cmd/grapevine")
 	build.Dir = source
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build cmd/grapevine of %s: %w\n%s", id, err, out)
 	}
 	return id, nil
+}
+
+// sourceOf returns a directory with the files of a commit. It is the same each time, or Go's build
+// cache would not recognize them.
+func sourceOf(ctx context.Context, id string) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = os.TempDir()
+	}
+	source := filepath.Join(cache, "grapevine-source", id)
+	if _, err := os.Stat(source); err == nil {
+		return source, nil
+	}
+	if err := os.MkdirAll(filepath.Dir(source), 0o700); err != nil {
+		return "", fmt.Errorf("cluster: %w", err)
+	}
+	partial, err := os.MkdirTemp(filepath.Dir(source), "partial-")
+	if err != nil {
+		return "", fmt.Errorf("cluster: %w", err)
+	}
+	defer os.RemoveAll(partial)
+	if err := checkOut(ctx, id, partial); err != nil {
+		return "", err
+	}
+	if err := os.Rename(partial, source); err != nil && !errors.Is(err, fs.ErrExist) { // else another run was first
+		return "", fmt.Errorf("cluster: %w", err)
+	}
+	return source, nil
 }
 
 // checkOut writes the files of a commit to an empty directory. An index of its own leaves
