@@ -12,11 +12,8 @@ import (
 	"grapevine/testnet/internal/torture"
 )
 
-// The commits of the releases, from which clusters are upgraded to this build.
-const (
-	firstRelease  = "d0b393acfdf7"
-	latestRelease = "6ff370475a17"
-)
+// latestRelease is the commit from which clusters are upgraded to this build, unless -from names another.
+const latestRelease = "6ff370475a17"
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {

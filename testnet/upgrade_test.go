@@ -9,18 +9,14 @@ import (
 	"grapevine/testnet/internal/cluster"
 )
 
-func TestARollingUpgradeFromTheEarlierFormatsLosesNothing(t *testing.T) {
+// .ci/run also upgrades from the first release. That has other dependencies, whose first build can
+// take longer than go test allows.
+func TestARollingUpgradeFromTheLatestReleaseLosesNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds an earlier commit and starts real processes")
 	}
-	for _, release := range []string{firstRelease, latestRelease} {
-		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
-	}
-}
-
-func upgradeFrom(t *testing.T, release string) {
 	c := build(t)
-	b, err := exec.CommandContext(t.Context(), c.self, "upgrade", "-from", release, "-bin", c.program, "-keep", c.data, "-between", "1s").CombinedOutput()
+	b, err := exec.CommandContext(t.Context(), c.self, "upgrade", "-bin", c.program, "-keep", c.data, "-between", "1s").CombinedOutput()
 	out := string(b)
 	if strings.Contains(out, cluster.ErrNotHere.Error()) {
 		t.Skip(out)

@@ -29,6 +29,9 @@ func newHost(t *testing.T, cfg Config) *Host {
 
 func TestARunIsAFunctionOfItsSchedule(t *testing.T) {
 	t.Parallel()
+	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < 15*time.Minute {
+		t.Skip("a first build for WebAssembly can take ten minutes: go test -timeout 30m, as .ci/run does")
+	}
 	h := newHost(t, Config{})
 	for _, seed := range []uint64{5, 6} {
 		job := simulation.Job{Schedule: simulation.NewSchedule(seed), Trace: true, Verbose: true}
