@@ -6,13 +6,6 @@ import (
 	"grapevine/services/social"
 )
 
-// The types of the keys with which applications read the change feed.
-type (
-	ApplicationKey    = social.ApplicationKey
-	NewApplicationKey = social.NewApplicationKey
-	KeyRevocation     = social.KeyRevocation
-)
-
 const applicationKeysPath = "/v1/cluster/application-keys"
 
 // CreateApplicationKey makes a key for the change feed. Only the reply has the key itself. It needs

@@ -67,6 +67,10 @@ type (
 	WebhookPatch    = social.WebhookPatch
 	WebhookDelivery = social.WebhookDelivery
 
+	ApplicationKey    = social.ApplicationKey
+	NewApplicationKey = social.NewApplicationKey
+	KeyRevocation     = social.KeyRevocation
+
 	Job           = social.Job
 	JobError      = social.JobError
 	JobState      = social.JobState

@@ -85,11 +85,11 @@ func profile(space string, gamma float64) []byte {
 	white := xyz(0.9642, 1, 0.8249)
 	names := []string{"wtpt", "kTRC", "rTRC", "gTRC", "bTRC", "rXYZ", "gXYZ", "bXYZ"}
 	tags := [][]byte{white, curve, curve, curve, curve, xyz(0.4361, 0.2225, 0.0139), xyz(0.3851, 0.7169, 0.0971), xyz(0.1431, 0.0606, 0.7141)}
-	b := make([]byte, 128)
-	copy(b[8:], "\x02\x10\x00\x00mntr"+space+"XYZ ")
-	copy(b[36:], "acsp")
-	copy(b[68:], white[8:])
-	b = be.AppendUint32(b, uint32(len(tags)))
+	var header [128]byte
+	copy(header[8:], "\x02\x10\x00\x00mntr"+space+"XYZ ")
+	copy(header[36:], "acsp")
+	copy(header[68:], white[8:])
+	b := be.AppendUint32(header[:], uint32(len(tags)))
 	at := len(b) + 12*len(tags)
 	for i, tag := range tags {
 		b = be.AppendUint32(be.AppendUint32(append(b, names[i]...), uint32(at)), uint32(len(tag)))
