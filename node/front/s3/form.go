@@ -200,7 +200,7 @@ func (f *form) Read(p []byte) (int, error) {
 func (f *form) readRest() error {
 	for f.body.N = maxFields; ; {
 		part, err := f.parts.NextRawPart()
-		if err == io.EOF { //nolint:errorlint // as in readFields
+		if err == io.EOF {
 			return nil
 		}
 		if err != nil {
