@@ -65,6 +65,8 @@ type Deps struct {
 	Block func(blocked func(p2p.NodeID) bool)
 	// Room reports whether the API may accept another connection; nil means always.
 	Room func() bool
+	// Yield is that of replica.Config. It may be nil.
+	Yield func()
 	// Process has the metrics of the process, for /metrics. Usage has at least its processor time and
 	// memory, and is quick, since the node reads it all the time. Both may be nil.
 	Process, Usage prometheus.Gatherers

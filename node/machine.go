@@ -64,7 +64,7 @@ func New(ctx context.Context, cfg config.Config, log *slog.Logger) (*Machine, er
 
 func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger) error {
 	metrics := prometheus.NewRegistry()
-	deps := Deps{Block: m.block, Room: descriptorsLeft, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
+	deps := Deps{Block: m.block, Room: descriptorsLeft, Yield: yield, History: filepath.Join(cfg.Data, "history"), Uploads: cfg.Data}
 	deps.Process, deps.Usage = processMetrics()
 	_, err := cfg.FindSecret()
 	deps.Given = err == nil

@@ -114,6 +114,7 @@ func (byPlace) Begin(replica.Op, p2p.NodeID) func(replica.Outcome) { return func
 func (byPlace) Ejected(replica.Op, p2p.NodeID) bool                { return false }
 func (byPlace) HedgeAfter(replica.Op) time.Duration                { return time.Hour }
 func (byPlace) Heard(p2p.NodeID) bool                              { return true }
+func (byPlace) WritesHere() bool                                   { return true }
 func (byPlace) Again() bool                                        { return true }
 
 // openWard starts a ward with accounts that have posted. It must be closed.

@@ -41,6 +41,14 @@ func (r *Router) busy(op replica.Op, node p2p.NodeID, now time.Time) bool {
 	return op == replica.OpWrite && node == r.cfg.Self && r.of(op, node).standstill(now) < busyWrite
 }
 
+// WritesHere implements replica.Router.
+func (r *Router) WritesHere() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := r.cfg.Now()
+	return r.of(replica.OpWrite, r.cfg.Self).rank(now) == fine && r.busy(replica.OpWrite, r.cfg.Self, now)
+}
+
 // alike is the factor within which costs count as equal: the duration of calls varies by
 // as much from one to the next.
 const alike = 5 / 4.0

@@ -133,6 +133,24 @@ func TestABusyNodeKeepsItsWritesAndASickOneHandsThemOn(t *testing.T) {
 	}
 }
 
+func TestThisNodeWritesWithoutWeighingOthersOnlyIfItWouldComeFirst(t *testing.T) {
+	t.Parallel()
+	if !newWorld().router.WritesHere() {
+		t.Error("a healthy node weighs the others")
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		w, nodes := newWorld(), []p2p.NodeID{"a", self, "b"}
+		for range 40 {
+			takes := rapid.SampledFrom([]time.Duration{0, 1, 50, 300, 2000}).Draw(t, "ms") * time.Millisecond
+			outcome := replica.Outcome(rapid.IntRange(0, int(replica.Inconclusive)).Draw(t, "outcome"))
+			w.call(replica.OpWrite, rapid.SampledFrom(nodes).Draw(t, "node"), takes, outcome)
+			if order := w.router.Order(replica.OpWrite, candidates(nodes...)); w.router.WritesHere() && order[0] != self {
+				t.Fatalf("the order is %v", order)
+			}
+		}
+	})
+}
+
 func TestANodeKeepsWritesThatWaitLongWhileItFinishesOthers(t *testing.T) {
 	t.Parallel()
 	const takes = 900 * time.Millisecond

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 
 	"grapevine/store"
@@ -177,6 +178,7 @@ func merge(parcels []*parcel) []store.Mutation {
 			all = append(all, p.mutations...)
 		}
 	}
+	gatherKeys(all)
 	slices.SortStableFunc(all, func(a, b addressed) int { return a.Key.Compare(b.Key) })
 	ms := make([]store.Mutation, 0, len(all))
 	for _, m := range all {
@@ -188,4 +190,20 @@ func merge(parcels []*parcel) []store.Mutation {
 		}
 	}
 	return ms
+}
+
+// gatherKeys moves keys, which lie all over memory, next to one another. The processor fetches many
+// of them at once for that. Sorting and storing them would wait for each, again and again.
+func gatherKeys(all []addressed) {
+	size := 0
+	for _, m := range all {
+		size += len(m.Key.Sort)
+	}
+	var sorts strings.Builder
+	sorts.Grow(size)
+	for _, m := range all {
+		at := sorts.Len()
+		sorts.WriteString(m.Key.Sort)
+		m.Key.Sort = sorts.String()[at:]
+	}
 }

@@ -57,6 +57,7 @@ type DB struct {
 	moving    sync.WaitGroup // a full buffer, to Badger
 	compactor *compactor
 	views     *views
+	recent    *recent
 	commits   *committer
 	space     *watermark
 	metrics   *metrics
@@ -104,7 +105,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 	if err != nil {
 		return nil, errors.Join(explain(cfg.Dir, err), bdb.Close())
 	}
-	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), space: space, views: newViews(version)}
+	db := &DB{dir: cfg.Dir, log: cfg.Log, badger: bdb, damaged: make(chan struct{}), closing: make(chan struct{}), space: space, recent: new(recent), views: newViews(version)}
 	db.halted = make(chan struct{})
 	db.halt = sync.OnceFunc(func() { close(db.halted) })
 	space.reserve = db.reserve

@@ -37,7 +37,15 @@ func (s *snapshot) Get(key []byte) (value []byte, ok bool, err error) {
 			return bytes.Clone(l.value(e)), true, nil
 		}
 	}
-	return s.read(key)
+	p, q := s.db.recent.of(key), question{version: s.version}
+	value, ok, known := p.get(q, key)
+	if known {
+		return value, ok, nil
+	}
+	if value, ok, err = s.read(key); err == nil {
+		p.found(q, key, value, ok)
+	}
+	return value, ok, err
 }
 
 // read reads through an iterator, because an iterator retains read errors. After such an
@@ -69,7 +77,7 @@ func (s *snapshot) Scan(prefix, from []byte, reverse bool, fn func(key, value []
 // scanLayers merges the rows of the first layer into those of all below it.
 func (s *snapshot) scanLayers(layers []layer, prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
 	if len(layers) == 0 {
-		return s.scan(prefix, from, reverse, fn)
+		return s.scanUnlessEmpty(prefix, from, reverse, fn)
 	}
 	c, more := cursor{layer: layers[0], prefix: prefix, step: 1}, true
 	if reverse {
@@ -84,6 +92,22 @@ func (s *snapshot) scanLayers(layers []layer, prefix, from []byte, reverse bool,
 	})
 	for err == nil && more && c.valid() {
 		more = c.pass(fn)
+	}
+	return err
+}
+
+func (s *snapshot) scanUnlessEmpty(prefix, from []byte, reverse bool, fn func(key, value []byte) bool) error {
+	p, q := s.db.recent.of(prefix), question{s.version, true}
+	if _, _, empty := p.get(q, prefix); empty {
+		return nil
+	}
+	empty := len(from) == 0
+	err := s.scan(prefix, from, reverse, func(key, value []byte) bool {
+		empty = false
+		return fn(key, value)
+	})
+	if empty && err == nil {
+		p.found(q, prefix, nil, false)
 	}
 	return err
 }

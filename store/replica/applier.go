@@ -81,15 +81,40 @@ func (s *Store) spawn(fn func()) {
 // runApplier is the only writer of rows. While one commit is synced, the next group of
 // work accumulates: the slower the disk, the larger the groups.
 func (s *Store) runApplier() {
-	for size := 0; ; {
+	for size, usual := 0, 0.0; ; usual += (float64(size) - usual) / 8 {
 		select {
 		case w := <-s.queue:
-			if size > 1 {
+			if usual > sharedGroup && s.cfg.Yield != nil {
+				s.gather()
+			} else if size > 1 {
 				runtime.Gosched() // those who are ready to run may have more
 			}
 			size = s.applyGroup(s.taken(w))
 		case <-s.ctx.Done():
 			s.refuseQueued()
+			return
+		}
+	}
+}
+
+const (
+	// sharedGroup is the usual size of groups above which the applier gathers, and ampleGroup that
+	// of one for which it does not.
+	sharedGroup, ampleGroup = 3, 128
+	maxYields               = 4
+)
+
+// gather gives way to others as long as that brings more work. Where cores are scarce, the system
+// prefers the applier, which mostly sleeps, and so makes its groups small. With a free core this
+// returns at once, which no timer could.
+func (s *Store) gather() {
+	for range maxYields {
+		before := len(s.queue)
+		if before >= ampleGroup {
+			return
+		}
+		s.cfg.Yield()
+		if runtime.Gosched(); len(s.queue) == before {
 			return
 		}
 	}

@@ -30,6 +30,7 @@ func (anyOrder) Begin(Op, p2p.NodeID) func(Outcome) { return func(Outcome) {} }
 func (anyOrder) Ejected(Op, p2p.NodeID) bool        { return false }
 func (anyOrder) HedgeAfter(Op) time.Duration        { return time.Second }
 func (anyOrder) Heard(p2p.NodeID) bool              { return true }
+func (anyOrder) WritesHere() bool                   { return false }
 func (anyOrder) Again() bool                        { return true }
 
 // TestSmallEditsOfLargeRowsAreApplied uses batches that are small as messages but larger
@@ -61,6 +62,22 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTheApplierGivesWayOnlyWhileThatBringsWork(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ brought, want int }{{0, 1}, {1, maxYields}, {ampleGroup / 2, 2}} {
+		s, yields := &Store{queue: make(chan queued, queueLen)}, 0
+		s.cfg.Yield = func() {
+			yields++
+			for range c.brought {
+				s.queue <- queued{}
+			}
+		}
+		if s.gather(); yields != c.want {
+			t.Errorf("it gave way %d times for %d writes each, want %d", yields, c.brought, c.want)
+		}
+	}
 }
 
 // slowDisk takes a millisecond for a commit, and remembers the most operations of one.

@@ -28,8 +28,8 @@ type job[T any] struct {
 	untimed bool
 	// serial means that order is the same on all nodes and must be kept.
 	serial bool
-	// preferLocal marks a read that demands nothing, or a write for which no client waits. If this
-	// node serves the partition, it does the job without weighing the owners.
+	// preferLocal marks a read that demands nothing, or a write for which no client waits or no other
+	// owner would be chosen. If this node serves the partition, it does the job without weighing them.
 	preferLocal bool
 }
 

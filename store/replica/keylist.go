@@ -2,6 +2,8 @@ package replica
 
 import (
 	"encoding/binary"
+	"math/bits"
+	"strings"
 
 	"grapevine/store"
 )
@@ -21,7 +23,12 @@ func consumeKey(b []byte) (store.Key, []byte, error) { return new(keyList).consu
 type keyList struct {
 	packs  bool
 	before string // the last sort, if it packs
+	// sorts has those that were decoded last, several in one allocation.
+	sorts strings.Builder
 }
+
+// sortsRoom is the memory that one decoded key can keep in use.
+const sortsRoom = 512
 
 // packedMark is longer than any sort, so that a list that is not packed reads like one that is.
 const packedMark = store.MaxSort + 1
@@ -44,8 +51,17 @@ func (l *keyList) append(b []byte, k store.Key) []byte {
 // shared returns with how many bytes two strings begin alike, and with how many others they end so.
 func shared(a, b string) (head, tail int) {
 	n := min(len(a), len(b))
+	for ; head+8 <= n; head += 8 {
+		if differ := wordAt(a, head) ^ wordAt(b, head); differ != 0 {
+			head += bits.TrailingZeros64(differ) / 8
+			break
+		}
+	}
 	for head < n && a[head] == b[head] {
 		head++
+	}
+	for head+tail+8 <= n && wordAt(a, len(a)-tail-8) == wordAt(b, len(b)-tail-8) {
+		tail += 8
 	}
 	for head+tail < n && a[len(a)-1-tail] == b[len(b)-1-tail] {
 		tail++
@@ -53,12 +69,23 @@ func shared(a, b string) (head, tail int) {
 	return head, tail
 }
 
+func wordAt(s string, at int) uint64 { return binary.LittleEndian.Uint64([]byte(s[at : at+8])) }
+
 func (l *keyList) consume(b []byte) (store.Key, []byte, error) {
 	head, tail, middle, rest, err := cutKey(b)
 	if err != nil || head+tail > len(l.before) {
 		return store.Key{}, nil, errMalformed
 	}
-	sort := l.before[:head] + string(middle) + l.before[len(l.before)-tail:]
+	if size := head + len(middle) + tail; l.sorts.Cap()-l.sorts.Len() < size {
+		room := min(4*l.sorts.Cap(), sortsRoom)
+		l.sorts.Reset()
+		l.sorts.Grow(max(size, room))
+	}
+	at := l.sorts.Len()
+	l.sorts.WriteString(l.before[:head])
+	l.sorts.Write(middle)
+	l.sorts.WriteString(l.before[len(l.before)-tail:])
+	sort := l.sorts.String()[at:]
 	if l.packs {
 		l.before = sort
 	}

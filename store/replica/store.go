@@ -54,6 +54,8 @@ type Config struct {
 	// the change to each row, after the write is durable and before it is acknowledged.
 	// Tests compare the cluster with these changes. It must not block.
 	Coordinated func(store.Partition, causal.Dot, []store.Entry)
+	// Yield, if not nil, lets the threads run that wait for this one's core.
+	Yield func()
 
 	// KeepChanges is how many changes stay in the log for up to a day after all consumers have
 	// passed them. They serve those who follow Copies and were away; default none.

@@ -49,7 +49,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		receipt, err = job[store.Receipt]{
 			s: s, op: OpWrite, partition: p, order: order,
 			serial:      w.Serial,
-			preferLocal: !w.Serial && request == nil,
+			preferLocal: !w.Serial && (request == nil || s.Current(ctx, w.Mutations[0].Key.Slot) && s.cfg.Router.WritesHere()),
 			untimed:     durability != store.Default, // the time until there are enough copies says little about the coordinator
 			local: func(ctx context.Context) (store.Receipt, error) {
 				return s.writeHere(ctx, p, w, size, d, durability)

@@ -10,6 +10,8 @@ import (
 	"grapevine/store"
 )
 
+// There are enough keys for some to share a place among the recent ones, and values that do
+// not fit one.
 func TestEveryViewGetsItsOwnVersionWhateverOthersReadAndWrite(t *testing.T) {
 	t.Parallel()
 	const keys = 600
