@@ -50,9 +50,15 @@ func (s *Service) List(ctx context.Context, who social.Identity, queue string, s
 	return page, nil
 }
 
+// isCursor reports whether a text is empty, or a cursor among the places of a state.
+func isCursor(user, queue string, state social.JobState, text string) bool {
+	_, _, p, ok := schema.SplitPlace(schema.PlaceKey(user, queue, text))
+	return text == "" || ok && p.State == state
+}
+
 // places returns a page of the places of one state, and the cursor of the next page, if any.
 func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, cut social.Cut) (_ []store.Entry, next string, _ error) {
-	if _, _, p, ok := schema.SplitPlace(schema.PlaceKey(user, queue, cut.Cursor)); cut.Cursor != "" && (!ok || p.State != state) {
+	if !isCursor(user, queue, state, cut.Cursor) {
 		return nil, "", social.InvalidField("cursor", "is not one that a page of this list gave as next")
 	}
 	ended := state == social.JobDone || state == social.JobDead

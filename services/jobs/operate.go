@@ -56,6 +56,9 @@ func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cur
 	if err := checkQueue(who, queue); err != nil {
 		return done, err
 	}
+	if !isCursor(who.User, queue, social.JobDead, cursor) {
+		return done, social.InvalidField("after", "is not one that an earlier reply gave as next; leave it out to begin anew")
+	}
 	began, now := s.cfg.Now(), s.now(ctx, who)
 	for done.Next = cursor; ; {
 		places, next, err := s.places(ctx, who.User, queue, social.JobDead, social.Cut{Cursor: done.Next, Limit: retryChunk})

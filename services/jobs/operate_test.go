@@ -85,7 +85,7 @@ func TestAllDeadJobsAreRetriedOnceOverSeveralCalls(t *testing.T) {
 			t.Errorf("%d calls retried %d jobs, of which workers got %d", calls, retried, redone)
 		}
 		_, err := w.service.RetryDead(t.Context(), w.who, "q", "nonsense")
-		refusedFor(t, "cursor", err)
+		refusedFor(t, "after", err)
 	})
 }
 
