@@ -31,6 +31,7 @@ type Exchange struct {
 	store   store.Request // the client's options for the store, and the results
 	span    *trace.Span   // nil without tracing
 	body    []byte
+	account string // whose session the request's writes belong to, if known
 
 	status  int   // 0 until the header is written
 	written int64 // bytes of the reply's body
@@ -97,6 +98,11 @@ func (x *Exchange) resumeSession() error {
 
 // ID returns the id under which the request is logged on all nodes.
 func (x *Exchange) ID() string { return x.store.ID }
+
+// ActsFor names the account of a request that has no token of it, such as a sign-up or a
+// log-in. With Policy.Forward, the account's next request then sees this one's writes. Call
+// it before the reply's header is written.
+func (x *Exchange) ActsFor(account string) { x.account = account }
 
 // Status returns the status of the reply, or 0 if its header has not been written.
 func (x *Exchange) Status() int { return x.status }

@@ -82,6 +82,14 @@ type Policy struct {
 	Slow bool
 	// Session makes reads reflect the writes that the request's session token names.
 	Session bool
+	// Forward makes an account read its own writes through any node without a session token.
+	// A request with a token goes to the account's home node, which remembers the session.
+	// Streams, long polls and requests whose body was not read because of MaxBody are served
+	// where they arrive, and share the session with the home node.
+	Forward bool
+	// Local has a request with Forward served where it arrives. It is for replies that are
+	// large, or that depend on the connection.
+	Local bool
 	// MaxBody, if positive, has a body of up to so many bytes read before admission, so that
 	// a slow sender does not hold a place. Exchange.Body returns it.
 	MaxBody int64
