@@ -26,16 +26,9 @@ const usualGraph = "../shared/data/graph-facebook"
 
 func benchFlags(f *flag.FlagSet, o *options) {
 	o.sizes = []int{3}
-	f.Func("n", "number of `nodes`, or several to compare, as in 3,6,12 (default 3)", func(list string) error {
-		o.sizes = nil
-		for size := range strings.SplitSeq(list, ",") {
-			n, err := strconv.Atoi(size)
-			if err != nil || n < 1 || n > maxNodes {
-				return fmt.Errorf("%q is no number from 1 to %d", size, maxNodes)
-			}
-			o.sizes = append(o.sizes, n)
-		}
-		return nil
+	f.Func("n", "number of `nodes`, or several to compare, as in 3,6,12 (default 3)", func(list string) (err error) {
+		o.sizes, err = parseSizes(list, maxNodes)
+		return err
 	})
 	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit; may be repeated")
 	f.StringVar(&o.graph, "graph", "", "`DIR` with the edges.txt of the mixture (default: "+usualGraph+" if it is there, else a generated graph)")
@@ -52,6 +45,18 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.IntVar(&o.keys, "keys", 10_000, "with -files, objects in the bucket that is listed; 100000 take minutes")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
 	f.StringVar(&o.output, "o", "table", "table or json")
+}
+
+// parseSizes reads a list of cluster sizes, such as 3,6,12.
+func parseSizes(list string, most int) (sizes []int, err error) {
+	for size := range strings.SplitSeq(list, ",") {
+		n, err := strconv.Atoi(size)
+		if err != nil || n < 1 || n > most {
+			return nil, fmt.Errorf("%q is not a number from 1 to %d", size, most)
+		}
+		sizes = append(sizes, n)
+	}
+	return sizes, nil
 }
 
 // comparing reports whether the benchmark has more than one cluster.

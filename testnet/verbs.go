@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"grapevine/testnet/internal/bench"
 	"grapevine/testnet/internal/cluster"
 )
 
@@ -34,6 +35,7 @@ var verbs = []verb{
 	{name: "check", about: "wait until all copies match, then compare all answers with what was loaded", flags: checkFlags, run: runCheck},
 	{name: "compare", about: "run the same requests on a new cluster and on a simple in-memory model, and compare every answer", flags: compareFlags, run: runCompare},
 	{name: "bench", about: "measure an ordinary mixture of requests and more, or compare builds and sizes of clusters", flags: benchFlags, run: runBench},
+	{name: "traffic", about: "count the messages, bytes and round trips of a request on simulated clusters of several sizes", flags: trafficFlags, run: runTraffic},
 	{name: "torture", about: "inject random faults into a new cluster under load, and check that nothing is lost", flags: tortureFlags, run: runTorture},
 	{name: "torture-apart", flags: tortureFlags, run: tortureApart},
 	{name: "upgrade", about: "upgrade a new cluster from an earlier build under load, and check that nothing is lost", flags: upgradeFlags, run: runUpgrade},
@@ -87,6 +89,7 @@ type options struct {
 	torture  tortureOptions
 	upgrade  upgradeOptions
 	simulate simulateOptions
+	traffic  bench.TrafficConfig
 }
 
 // maxNodes bounds the nodes of a cluster.

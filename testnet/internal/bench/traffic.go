@@ -1,0 +1,235 @@
+package bench
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/p2p/simnet"
+	"grapevine/testnet/internal/dataset"
+)
+
+// TrafficVariable is the environment variable that has a TrafficConfig, as JSON, for the test
+// binary of this package. Virtual time exists only in tests.
+const TrafficVariable = "GRAPEVINE_TRAFFIC"
+
+// TrafficConfig configures a count of what requests send between the nodes of a simulated cluster.
+type TrafficConfig struct {
+	Sizes    []int // of the clusters
+	Rate     int   // requests a second, to the whole cluster
+	Requests int   // of the mixture; each kind alone gets a tenth
+	Kinds    bool  // also count each kind alone
+	Accounts int
+	Follows  int    // of each account
+	Dir      string // for temporary files
+}
+
+// Traffic is what one request causes on average, including all work that follows its reply and
+// excluding what idle nodes send. A call and its reply are two messages.
+type Traffic struct {
+	What       string
+	Nodes      int
+	Messages   float64
+	Bytes      float64            // without framing and encryption
+	ByProtocol map[string]float64 // messages
+	// RoundTrips is the time to the reply, in round trips between nodes. Nothing else takes time in
+	// the simulation, so this is the number of sequential round trips plus any wait for a timer.
+	RoundTrips, MostRoundTrips float64
+}
+
+// The rows of the table besides the kinds of request.
+const (
+	idleRow     = "idle (a node, a second)"
+	mixtureRow  = "ordinary mixture"
+	warmHomeRow = "home, warm"
+)
+
+// aftermath is how long a write causes messages.
+const aftermath = reviewTime + 2*time.Second
+
+// CountTraffic counts on a new cluster of one size. It must be called in a testing/synctest bubble.
+func CountTraffic(ctx context.Context, cfg TrafficConfig, nodes int) (all []Traffic, err error) {
+	c, err := startSimulated(nodes)
+	defer func() { err = errors.Join(err, c.close()) }()
+	if err != nil {
+		return nil, err
+	}
+	m := &meter{TrafficConfig: cfg, cluster: c, random: rand.New(rand.NewPCG(1, 1))}
+	if err := m.populate(ctx); err != nil {
+		return nil, fmt.Errorf("load %d nodes: %w", nodes, err)
+	}
+	idle := m.idle()
+	all = append(all, m.traffic(idleRow, idle, nil, float64(nodes)*aftermath.Seconds(), nil))
+
+	mixture := func() []visitor { return m.draw(cfg.Requests, ordinary()...) }
+	pages := m.draw(cfg.Requests/10, ordinary()[0])
+	type run struct {
+		what          string
+		warm, counted []visitor
+	}
+	runs := []run{{mixtureRow, mixture(), mixture()}, {warmHomeRow, slices.Concat(pages, pages), pages}}
+	for _, k := range ordinary() {
+		if cfg.Kinds {
+			runs = append(runs, run{k.name, nil, m.draw(cfg.Requests/10, k)})
+		}
+	}
+	for _, r := range runs {
+		if _, err := m.send(r.warm); err != nil {
+			return nil, fmt.Errorf("%s: %w", r.what, err)
+		}
+		if r.what == mixtureRow { // so that the fan-out of the warm-up is not counted
+			time.Sleep(aftermath)
+		}
+		c.net.ResetTraffic()
+		trips, err := m.send(r.counted)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", r.what, err)
+		}
+		if r.what == warmHomeRow { // reads leave no work behind
+			all = append(all, m.traffic(r.what, c.volumes(), nil, float64(len(trips)), trips))
+			time.Sleep(aftermath)
+			continue
+		}
+		time.Sleep(aftermath)
+		all = append(all, m.traffic(r.what, c.volumes(), idle, float64(len(trips)), trips))
+	}
+	return all, nil
+}
+
+// meter sends requests to a simulated cluster.
+type meter struct {
+	TrafficConfig
+	cluster    *simulated
+	population *population
+	random     *rand.Rand
+}
+
+// visitor is a request of a member, and the node that gets it.
+type visitor struct {
+	user, node int
+	kind       kind
+	request    []byte
+}
+
+// populate gives each account posts and likes, half as many as on real clusters.
+func (m *meter) populate(ctx context.Context) (err error) {
+	b := &bench{Config: Config{Dir: m.Dir}}
+	t := &target{Cluster: Cluster{Operator: simulatedSecret().OperatorToken()}, nodes: m.cluster.clients()}
+	defer t.nodes.Close()
+	if m.population, err = b.enrol(ctx, t, dataset.Circle(&dataset.Dataset{}, "mix", m.Accounts, m.Follows)); err != nil {
+		return err
+	}
+	for _, k := range []kind{{share: 1, request: publish, creates: true}, {share: 1, request: like}} {
+		time.Sleep(time.Second)
+		requests := make([]visitor, recent/2*m.Accounts)
+		for i := range requests {
+			requests[i] = m.visitor(i%m.Accounts, k)
+		}
+		if _, err := m.send(requests); err != nil {
+			return err
+		}
+	}
+	time.Sleep(aftermath)
+	return nil
+}
+
+func (m *meter) visitor(user int, k kind) visitor {
+	v := m.population.visit(m.random)
+	v.user = user
+	return visitor{user, m.random.IntN(len(m.cluster.nodes)), k, k.request(v)}
+}
+
+// draw returns n requests of random members to random nodes.
+func (m *meter) draw(n int, kinds ...kind) []visitor {
+	requests := make([]visitor, n)
+	for i := range requests {
+		requests[i] = m.visitor(m.random.IntN(m.Accounts), draw(kinds, m.random))
+	}
+	return requests
+}
+
+// send sends requests at the configured rate, and returns how many round trips each took.
+func (m *meter) send(requests []visitor) (trips []float64, err error) {
+	trips, created := make([]float64, len(requests)), make([]struct{ ID string }, len(requests))
+	var group errgroup.Group
+	for i, v := range requests {
+		group.Go(func() error {
+			r, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(v.request)))
+			if err != nil {
+				return err
+			}
+			r.Header.Del("Accept-Encoding") // compression causes no messages
+			began := time.Now()
+			reply := m.cluster.serve(v.node, r)
+			trips[i] = math.Round(10*float64(time.Since(began))/float64(2*linkDelay)) / 10
+			if reply.Code >= http.StatusBadRequest {
+				return fmt.Errorf("%s %s: %d %.300s", r.Method, r.URL, reply.Code, reply.Body)
+			}
+			if v.kind.creates {
+				return json.Unmarshal(reply.Body.Bytes(), &created[i])
+			}
+			return nil
+		})
+		time.Sleep(time.Second / time.Duration(m.Rate))
+	}
+	err = group.Wait()
+	for i, post := range created {
+		if author := &m.population.members[requests[i].user]; post.ID != "" {
+			author.posts = append(author.posts[max(0, len(author.posts)+1-recent):], post.ID)
+		}
+	}
+	return trips, err
+}
+
+// idle returns what the nodes send in the time aftermath without requests.
+func (m *meter) idle() map[string]simnet.Volume {
+	m.cluster.net.ResetTraffic()
+	time.Sleep(aftermath)
+	return m.cluster.volumes()
+}
+
+// traffic divides what was sent, less what idle nodes send, by n.
+func (m *meter) traffic(what string, sent, idle map[string]simnet.Volume, n float64, trips []float64) Traffic {
+	t := Traffic{What: what, Nodes: len(m.cluster.nodes), ByProtocol: map[string]float64{}}
+	for protocol, v := range sent {
+		t.ByProtocol[protocol] = float64(max(v.Messages-idle[protocol].Messages, 0)) / n
+		t.Messages += t.ByProtocol[protocol]
+		t.Bytes += float64(max(v.Bytes-idle[protocol].Bytes, 0)) / n
+	}
+	for _, one := range trips {
+		t.RoundTrips += one / float64(len(trips))
+		t.MostRoundTrips = max(t.MostRoundTrips, one)
+	}
+	return t
+}
+
+// PrintTraffic writes a table for people.
+func PrintTraffic(w io.Writer, all []Traffic) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NODES\tREQUEST\tMESSAGES\tBYTES\tROUND TRIPS\tAT MOST\tMESSAGES BY PROTOCOL")
+	for _, t := range all {
+		var parts []string
+		for _, protocol := range slices.Sorted(maps.Keys(t.ByProtocol)) {
+			if n := t.ByProtocol[protocol]; n >= 0.01 {
+				parts = append(parts, fmt.Sprintf("%s %.2f", strings.TrimPrefix(protocol, "replica/"), n))
+			}
+		}
+		fmt.Fprintf(table, "%d\t%s\t%.2f\t%.0f\t%.2f\t%.1f\t%s\n",
+			t.Nodes, t.What, t.Messages, t.Bytes, t.RoundTrips, t.MostRoundTrips, strings.Join(parts, ", "))
+	}
+	return table.Flush()
+}
