@@ -3,7 +3,9 @@ package moderation
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
@@ -25,6 +27,29 @@ type matter struct {
 	post    social.Post
 	deleted bool // the author has deleted the post, of which only id and author are known
 	report  social.Report
+}
+
+// maxExcerpt is how many characters of a removed post its author's notice quotes.
+const maxExcerpt = 140
+
+// excerpt identifies the post that an action removes or rejects, since its author can no longer
+// look it up. It is empty for other actions, and for a post that the author has deleted.
+func (m matter) excerpt(act social.Act) string {
+	var whole string
+	switch {
+	case act == social.ActRemove && m.post.ID != "":
+		whole = strings.Join(m.post.Texts(), " ")
+		if n := len(m.post.Media); n > 0 && !text.Seen(whole) {
+			return fmt.Sprintf("[%d × %s, posted %s]", n, m.post.Media[0].Type, m.post.CreatedAt.UTC().Format("2006-01-02 15:04 MST"))
+		}
+	case m.report.Kind == social.ReportHeld && (act == social.ActRemove || act == social.ActDismiss):
+		whole = m.report.Text
+	}
+	chars := []rune(strings.Join(strings.Fields(whole), " "))
+	if len(chars) > maxExcerpt {
+		chars = append(chars[:maxExcerpt], '…')
+	}
+	return string(chars)
 }
 
 // Act does something to an account, a post or a report, and tells the owner.
@@ -130,7 +155,7 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 	w.Mutations = append(w.Mutations, resolved...)
 	told := a.Action != social.ActDismiss || m.report.Kind != social.ReportComplaint
 	if told {
-		w.Mutations = append(w.Mutations, schema.Noticing(*a))
+		w.Mutations = append(w.Mutations, schema.Noticing(*a, m.excerpt(a.Action)))
 	}
 	if err := remember(ctx, &w, a.ID); err != nil {
 		return err

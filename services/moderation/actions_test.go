@@ -2,6 +2,7 @@ package moderation_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"grapevine/services/platform/schema"
@@ -63,6 +64,16 @@ func TestASuspensionClosesTheReportsOnTheAccountAndNotThoseOnItsPosts(t *testing
 		sure(w.act(w.mia, social.NewAction{Action: social.ActSuspend, User: "@bob"}))
 		w.shows("[spam] [rude]", w.queue(w.mia, social.ReportOpen), w.queue(w.mia, social.ReportResolved))
 	})
+}
+
+func TestTheNoticeOfARemovalQuotesThePost(t *testing.T) {
+	for posted, want := range map[string]string{"buy\ngrapes": "buy grapes", strings.Repeat("é", 200): strings.Repeat("é", 140) + "…"} {
+		inWorld(t, func(w *world) {
+			a := sure(w.act(w.mia, social.NewAction{Action: social.ActRemove, Post: w.post(w.bob, posted)}))
+			rows := sure(w.Rows.GetMany(w.ctx, []store.Key{schema.Notice(w.bob.User, a.ID)}))
+			w.shows(want, sure(schema.DecodeNotice(a.ID, rows[0])).Excerpt)
+		})
+	}
 }
 
 func TestAnActionItsLogEntryAndItsNoticeAreWrittenTogetherOrNotAtAll(t *testing.T) {

@@ -186,7 +186,7 @@ func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, un
 		return social.ResetCode{}, err
 	}
 	a := s.entryOn(by, social.ActReset, u, reason)
-	if err := s.commit(ctx, a, schema.Noticing(a)); err != nil {
+	if err := s.commit(ctx, a, schema.Noticing(a, "")); err != nil {
 		return social.ResetCode{}, err
 	}
 	return s.Users.ResetCode(ctx, u, unlock)

@@ -69,6 +69,7 @@ type Notice struct {
 	Action      Act       `json:"action,omitempty" doc:"What the moderator did."`
 	Reason      string    `json:"reason,omitempty"`
 	Post        string    `json:"post,omitempty"`
+	Excerpt     string    `json:"excerpt,omitempty" doc:"Identifies a post that was removed or rejected: its first 140 characters, or its attachments if it had no text."`
 }
 
 // The kinds of a Notice.

@@ -212,5 +212,6 @@ func DecodeNotice(id string, row crdt.Row) (social.Notice, error) {
 	return social.Notice{
 		ID: id, Kind: rec.Kind, At: at, OldUsername: rec.Old, NewUsername: rec.New,
 		Action: social.Act(TextOf(row, FieldNoticeAct)), Reason: TextOf(row, FieldNoticeReason), Post: TextOf(row, FieldNoticePost),
+		Excerpt: TextOf(row, FieldNoticeText),
 	}, nil
 }

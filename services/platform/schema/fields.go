@@ -43,6 +43,7 @@ const (
 	FieldNoticeAct    uint8 = 1
 	FieldNoticeReason uint8 = 2
 	FieldNoticePost   uint8 = 3
+	FieldNoticeText   uint8 = 4
 )
 
 // FieldClaimKey holds, on a name row, the ClaimKey of the Idempotency-Key with which the
@@ -172,7 +173,7 @@ var fields = map[store.Family]map[uint8]string{
 		FieldEmail: "e-mail address", FieldNewEmail: "new e-mail address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
 		FieldFactorUsed: "latest code of the second factor",
 	},
-	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post"},
+	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post", FieldNoticeText: "excerpt"},
 	FamilyName:        {FieldClaimKey: "key of the sign-up"},
 	FamilyFollowing:   {FieldSince: "made at the source"},
 	FamilyLiked:       {FieldSince: "made at the source"},

@@ -78,11 +78,16 @@ func Logging(a social.Action) store.Mutation {
 }
 
 // Noticing returns the mutation that tells the owner of an account of an action, and not who did it.
-func Noticing(a social.Action) store.Mutation {
-	return store.Mutation{
+// The excerpt identifies a post that the action removed; it may be empty.
+func Noticing(a social.Action, excerpt string) store.Mutation {
+	m := store.Mutation{
 		Key: Notice(a.User, a.ID), Op: store.Put, Value: EncodeNotice(social.Notice{Kind: social.NoticeModerated, At: a.CreatedAt}),
 		Fields: []store.FieldValue{Text(FieldNoticeAct, string(a.Action)), Text(FieldNoticeReason, a.Reason), Text(FieldNoticePost, a.Post)},
 	}
+	if excerpt != "" {
+		m.Fields = append(m.Fields, Text(FieldNoticeText, excerpt))
+	}
+	return m
 }
 
 // Setting is the key of one of social.Settings. All settings and filters lie in one slot.
