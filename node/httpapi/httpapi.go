@@ -157,9 +157,14 @@ func (a *api) routes() {
 	a.mux.HandleFunc("/", a.noRoute)
 }
 
-// noRoute handles requests that match no other pattern: a CORS preflight, 405 if the path
-// accepts other methods, and 404 otherwise.
-func (a *api) noRoute(_ http.ResponseWriter, r *http.Request) {
+// noRoute handles requests that match no other pattern: a permalink into the console, a CORS
+// preflight, 405 if the path accepts other methods, and 404 otherwise.
+func (a *api) noRoute(w http.ResponseWriter, r *http.Request) {
+	if to := console.Permalink(r.URL.Path); to != "" && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+		w.Header().Set("Location", to)
+		w.WriteHeader(http.StatusFound)
+		return
+	}
 	x, allowed := exchangeOf(r.Context()), strings.Join(a.methods(r), ", ")
 	if allowed == "" {
 		x.Fail(gateway.NewError(gateway.NotFound, "", "there is no such path; /openapi.json lists them"))

@@ -1,7 +1,6 @@
-// Package console serves the web page at / of every node, where newcomers can try the
-// social services and operators can inspect the cluster. It is plain HTML, CSS and ES
-// modules that use the public API of the node that served them. Everything is embedded.
-// Nothing is loaded from elsewhere but the pictures of users, by readers who agreed to that.
+// Package console serves the web app at / of every node, for members, moderators and operators.
+// It is embedded HTML, CSS and ES modules that use the public API of the node that served them.
+// It loads nothing from other sites except profile images, and those only if the reader opts in.
 package console
 
 import (
@@ -14,6 +13,7 @@ import (
 	"io/fs"
 	"mime"
 	"net/http"
+	"net/url"
 	"path"
 	"strings"
 	"sync"
@@ -58,12 +58,12 @@ func New() (map[string]http.Handler, error) {
 		if path.Ext(name) == ".js" {
 			content = lean(content)
 		}
-		url := Prefix + path.Base(name)
+		at := Prefix + path.Base(name)
 		if path.Base(name) == "index.html" {
-			url = "/"
+			at = "/"
 			h[PublicPage] = newAsset(name, bytes.Replace(content, []byte("<html"), []byte("<html data-apart"), 1))
 		}
-		h[url] = newAsset(name, content)
+		h[at] = newAsset(name, content)
 		return nil
 	})
 	if err != nil {
@@ -72,7 +72,25 @@ func New() (map[string]http.Handler, error) {
 	return h, nil
 }
 
-// lean empties the lines of a script that are comments. The others keep their numbers.
+// Permalink returns the console's address for a path of the kind that Mastodon apps link to:
+// /@NAME, /@NAME/POST or /tags/TAG. It returns "" for any other path.
+func Permalink(path string) string {
+	if !strings.HasPrefix(path, "/@") && !strings.HasPrefix(path, "/tags/") {
+		return ""
+	}
+	first, rest, _ := strings.Cut(strings.TrimSuffix(path[1:], "/"), "/")
+	switch {
+	case first == "@" || strings.Contains(rest, "/") || first == "tags" && rest == "":
+		return ""
+	case first == "tags":
+		return "/#/tag/" + url.PathEscape(rest)
+	case rest != "":
+		return "/#/post/" + url.PathEscape(rest)
+	}
+	return "/#/user/" + url.PathEscape(first)
+}
+
+// lean blanks a script's comment lines, which preserves line numbers.
 func lean(script []byte) []byte {
 	kept := make([]byte, 0, len(script))
 	for line := range bytes.Lines(script) {
