@@ -8,20 +8,20 @@ import (
 	"testing"
 )
 
-func TestAGoProgramOutsideTheModuleIsBuiltAsTheReadmeSays(t *testing.T) {
+func TestAGoProgramOutsideTheModuleIsBuiltAsTheManualSays(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("builds a program")
 	}
-	readme, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile("../docs/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(readme), "\n### Use it from Go\n")
+	_, section, _ := strings.Cut(string(page), "\n## Go client\n")
 	_, section, _ = strings.Cut(section, "\n```\n")
 	lines, _, found := strings.Cut(section, "\n```\n")
 	if !found {
-		t.Fatal("README.md has no such lines")
+		t.Fatal("docs/api.md has no such lines")
 	}
 	clone, err := filepath.Abs("..")
 	if err != nil {

@@ -21,8 +21,8 @@ contents:
   - {src: cmd/grapevine/packaging/haproxy.cfg, dst: /usr/share/doc/grapevine/haproxy.cfg}
   - {src: cmd/grapevine/packaging/Caddyfile, dst: /usr/share/doc/grapevine/Caddyfile}
   - {src: README.md, dst: /usr/share/doc/grapevine/README.md}
-  - {src: MODERATING.md, dst: /usr/share/doc/grapevine/MODERATING.md}
-  - {src: OPERATING.md, dst: /usr/share/doc/grapevine/OPERATING.md}
+  - {src: CONTRIBUTING.md, dst: /usr/share/doc/grapevine/CONTRIBUTING.md}
+  - {src: docs, dst: /usr/share/doc/grapevine/docs, type: tree}
   - {src: dist/completion/bash, dst: /usr/share/bash-completion/completions/grapevine}
   - {src: dist/completion/zsh, dst: /usr/share/zsh/vendor-completions/_grapevine, packager: deb}
   - {src: dist/completion/zsh, dst: /usr/share/zsh/site-functions/_grapevine, packager: rpm}

@@ -67,7 +67,7 @@ var promises = map[string]func(t *testing.T, to string){
 	"a later build adds what the tables lack":       aLaterBuildAddsWhatTheTablesLack,
 	"tables of another program stay as they are":    tablesOfAnotherProgramStayAsTheyAre,
 	"another choice of posts fills the tables anew": anotherChoiceOfPostsFillsTheTablesAnew,
-	"the question in the README is answered":        theQuestionInTheReadmeIsAnswered,
+	"the question in the manual is answered":        theQuestionInTheManualIsAnswered,
 }
 
 func TestSQLiteKeepsThePromises(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 )
 
 // feature is a feature of S3 that is not offered. Requests for it are refused: to ignore them
-// would leave data less protected than its owner believes. DESIGN.md lists the names.
+// would leave data less protected than its owner believes. docs/files.md lists the names.
 type feature struct {
 	name    string
 	parts   string // words in queries, as in route.part

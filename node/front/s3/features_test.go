@@ -7,14 +7,14 @@ import (
 )
 
 func TestTheDocsListEveryFeatureThatIsRefused(t *testing.T) {
-	design, err := os.ReadFile("DESIGN.md")
+	page, err := os.ReadFile("../../../docs/files.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, list, _ := strings.Cut(string(design), "## Not offered")
+	_, list, _ := strings.Cut(string(page), "### Unsupported features")
 	for _, f := range missing {
 		if !strings.Contains(list, f.name) {
-			t.Errorf("DESIGN.md does not list %s", f.name)
+			t.Errorf("docs/files.md does not list %s", f.name)
 		}
 	}
 }

@@ -11,16 +11,16 @@ import (
 	"grapevine/services/social"
 )
 
-// block returns the only block of the README in a language.
+// block returns the only block of the manual page in a language.
 func block(t *testing.T, language string) string {
 	t.Helper()
-	text, err := os.ReadFile("../../../README.md")
+	text, err := os.ReadFile("../../../docs/change-feed.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := regexp.MustCompile("(?ms)^```"+language+"\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
 	if len(found) != 1 {
-		t.Fatalf("the README has %d blocks of %s", len(found), language)
+		t.Fatalf("the page has %d blocks of %s", len(found), language)
 	}
 	return found[0][1]
 }
@@ -40,7 +40,7 @@ func liked() []client.Change {
 	return append(lines, post("", social.NewID(60000, at), bob), mark("1", 0))
 }
 
-func theQuestionInTheReadmeIsAnswered(t *testing.T, to string) {
+func theQuestionInTheManualIsAnswered(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: liked()})
 	if got := m.asked(t, "SELECT count(*), max(likes), min(likes), min(username) FROM ("+block(t, "sql")+") AS answer", 4); got != "3 4 2 ada" {
@@ -48,7 +48,7 @@ func theQuestionInTheReadmeIsAnswered(t *testing.T, to string) {
 	}
 }
 
-func TestTheProgramInTheReadmeFindsTheTables(t *testing.T) {
+func TestTheProgramInTheManualFindsTheTables(t *testing.T) {
 	t.Parallel()
 	var python string
 	for _, python = range []string{"python3", "/usr/bin/python3"} { // Debian's has Debian's libraries
