@@ -43,6 +43,7 @@ require (
 	github.com/prometheus/procfs v0.22.0 // what the kernel counts of processes
 	github.com/rclone/gofakes3 v0.0.12 // tests: an object store in the process
 	github.com/rogpeppe/go-internal v1.16.0 // testscript: CLI tests that double as the manual
+	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // tests check replies against the schema of Mastodon's API
 	github.com/schollz/progressbar/v3 v3.19.1 // progress of the testnet
 	github.com/tetratelabs/wazero v1.12.0 // runs simulations where nothing is left to chance
 	github.com/tidwall/btree v1.8.2 // the ordered maps of the memory engine and of the disk engine's buffers

@@ -19,6 +19,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/node/config"
 	"grapevine/node/front/gateway"
+	"grapevine/node/front/mastodon"
 	"grapevine/node/httpapi"
 	"grapevine/node/ops/operator"
 	"grapevine/node/ops/trace"
@@ -193,11 +194,13 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return err
 	}
+	publisher := &publishing.Service{
+		Posts: texts, Scheduler: later, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
+	}
+	finder, trending := n.startSearch(metrics, texts, accounts, relations), n.startTrends(metrics)
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: texts, Timelines: timelines, Previews: pages,
-		Publishing: &publishing.Service{
-			Posts: texts, Scheduler: later, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
-		},
+		Publishing: publisher,
 		Moderation: moderators, Security: accounts, Channels: inbox,
 		Media:         uploads,
 		Notifications: inbox,
@@ -209,8 +212,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Background:    later,
 		AccessKeys:    n.objects,
 		Lists:         kept,
-		Search:        n.startSearch(metrics, texts, accounts, relations),
-		Trends:        n.startTrends(metrics),
+		Search:        finder,
+		Trends:        trending,
 		Takeout:       archives,
 		Insights:      n.startInsights(),
 		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Upgrading: n.upgrading, Now: n.deps.Now}),
@@ -226,8 +229,20 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if n.cfg.UnsafeFaults && n.deps.Block != nil {
 		api.Faults = faults{n.deps.Block}
 	}
-	n.handler, err = httpapi.New(api)
-	return err
+	v1, err := httpapi.New(api)
+	if err != nil {
+		return err
+	}
+	apps, err := mastodon.New(mastodon.Config{
+		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
+		Users: accounts, Graph: relations, Posts: texts, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: kept,
+		Notifications: inbox, Search: finder, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: later,
+	})
+	if err != nil {
+		return err
+	}
+	n.handler = apps.Before(v1)
+	return nil
 }
 
 func (n *Node) openStore(metrics prometheus.Registerer) error {

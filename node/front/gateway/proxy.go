@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // clientOf returns the address of the client that sent a request. That is the peer of the
@@ -101,4 +103,23 @@ func (x *Exchange) ClientAddress() string {
 		return network.String()
 	}
 	return addr.String()
+}
+
+// Origin returns the scheme and host that the client addressed, such as https://example.org. A
+// trusted proxy may name them in X-Forwarded-Proto and X-Forwarded-Host. Any proxy may say that
+// the scheme is https: a client that forges this only changes its own replies.
+func (x *Exchange) Origin() string {
+	r := x.Request
+	first := func(header string) string {
+		value, _, _ := strings.Cut(r.Header.Get(header), ",")
+		return strings.TrimSpace(value)
+	}
+	scheme, host := "http", r.Host
+	if r.TLS != nil || first("X-Forwarded-Proto") == "https" {
+		scheme = "https"
+	}
+	if named := first("X-Forwarded-Host"); named != "" && httpguts.ValidHostHeader(named) && trusts(x.gateway.cfg.TrustedProxies, parseHop(r.RemoteAddr)) {
+		host = named
+	}
+	return scheme + "://" + host
 }

@@ -1,0 +1,141 @@
+package mastodon
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// account is Mastodon's Account.
+type account struct {
+	ID             string         `json:"id"`
+	Username       string         `json:"username"`
+	Acct           string         `json:"acct"`
+	DisplayName    string         `json:"display_name"`
+	Locked         bool           `json:"locked"`
+	Bot            bool           `json:"bot"`
+	Group          bool           `json:"group"`
+	Discoverable   bool           `json:"discoverable"`
+	Indexable      bool           `json:"indexable"`
+	CreatedAt      time.Time      `json:"created_at"`
+	Note           string         `json:"note"`
+	URL            string         `json:"url"`
+	URI            string         `json:"uri"`
+	Avatar         string         `json:"avatar"`
+	AvatarStatic   string         `json:"avatar_static"`
+	Header         string         `json:"header"`
+	HeaderStatic   string         `json:"header_static"`
+	FollowersCount int            `json:"followers_count"`
+	FollowingCount int            `json:"following_count"`
+	StatusesCount  int            `json:"statuses_count"`
+	LastStatusAt   *string        `json:"last_status_at"`
+	Limited        bool           `json:"limited,omitzero"`
+	Emojis         none           `json:"emojis"`
+	Roles          []accountRole  `json:"roles"`
+	Fields         []profileField `json:"fields"`
+}
+
+// none is a list of things that Grapevine does not have. It is encoded as [].
+type none []struct{}
+
+type accountRole struct {
+	ID    string `json:"id"`
+	Name  string `json:"name"`
+	Color string `json:"color"`
+}
+
+type profileField struct {
+	Name       string     `json:"name"`
+	Value      string     `json:"value"`
+	VerifiedAt *time.Time `json:"verified_at"`
+}
+
+// roles has Mastodon's names and ids for the roles of staff.
+var roles = map[social.Role]accountRole{
+	social.RoleModerator: {ID: "1", Name: "Moderator"},
+	social.RoleAdmin:     {ID: "2", Name: "Admin"},
+}
+
+// account renders a user with current counts, for a profile.
+func (c *call) account(u social.User) (*account, error) {
+	c.f.counts.Drop(u.ID)
+	all, err := c.accounts([]social.User{u})
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// accounts renders users in their order. Their counts may be up to countAge old.
+func (c *call) accounts(users []social.User) ([]*account, error) {
+	counts, err := c.countsOf(users)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*account, len(users))
+	for i, u := range users {
+		all[i] = c.renderAccount(u, counts[i])
+	}
+	return all, nil
+}
+
+// accountsByID renders the users of ids, which may repeat, without those that do not exist.
+func (c *call) accountsByID(ids []string) (map[string]*account, error) {
+	if len(ids) == 0 {
+		return map[string]*account{}, nil
+	}
+	users, err := c.f.Users.GetMany(c.ctx, slices.Compact(slices.Sorted(slices.Values(ids))))
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.accounts(users)
+	byID := make(map[string]*account, len(all))
+	for _, a := range all {
+		byID[a.ID] = a
+	}
+	return byID, err
+}
+
+func (c *call) renderAccount(u social.User, n accountCounts) *account {
+	address, avatar, header := c.profileURL(u.Username), c.pictureURL(u.Avatar, defaultAvatar), c.pictureURL(u.Header, defaultHeader)
+	a := &account{
+		ID: u.ID, Username: u.Username, Acct: u.Username, DisplayName: u.DisplayName, Locked: u.Locked,
+		Discoverable: !u.Unsearchable, Indexable: !u.Unsearchable, Limited: u.Standing == social.Silenced,
+		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, text.Entities(u.Bio)), URL: address, URI: address,
+		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
+		FollowersCount: n.followers, FollowingCount: n.following, StatusesCount: n.statuses,
+	}
+	if role, ok := roles[u.Role]; ok {
+		a.Roles = []accountRole{role}
+	}
+	if u.Fields != nil {
+		for _, f := range *u.Fields {
+			a.Fields = append(a.Fields, profileField{Name: f.Name, Value: c.markup(f.Value, text.Entities(f.Value))})
+		}
+	}
+	return a
+}
+
+// pictureURL returns the absolute URL of an avatar or header, or that of the fallback if there is none.
+func (c *call) pictureURL(picture, fallback string) string {
+	switch {
+	case social.MediaOf(picture) != "":
+		return c.base + picture
+	case strings.HasPrefix(picture, "https://"):
+		return picture
+	}
+	return c.base + fallback
+}
+
+// unlessUnavailable drops the error of something that a reply can do without.
+func unlessUnavailable(err error) error {
+	if errors.Is(err, store.ErrUnavailable) {
+		return nil
+	}
+	return err
+}

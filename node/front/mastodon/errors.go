@@ -1,0 +1,41 @@
+package mastodon
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+	"time"
+
+	"grapevine/node/front/gateway"
+	"grapevine/services/social"
+)
+
+// paramNames has Mastodon's names for the fields that errors of services name.
+var paramNames = map[string]string{
+	"media": "media_ids", "reply_to": "in_reply_to_id", "quote": "quoted_status_id", "content_warning": "spoiler_text",
+	"publish_at": "scheduled_at", "poll.ends_at": "poll[expires_in]", "poll.options": "poll[options]", "bio": "note",
+	"fields": "fields_attributes", "cursor": "max_id", "invite": "invite_code",
+}
+
+// WriteError implements gateway.Front.
+func (f *Front) WriteError(x *gateway.Exchange, e *gateway.Error) {
+	status, text := e.Status, e.Detail
+	if e.Field != "" {
+		text = cmp.Or(paramNames[e.Field], e.Field) + ": " + text
+	}
+	switch h := x.Header(); status {
+	case http.StatusConflict: // apps know only 422 for what cannot be done
+		status = http.StatusUnprocessableEntity
+	case http.StatusTooManyRequests: // they wait for X-RateLimit-Reset, whichever limit it was
+		seconds, _ := strconv.Atoi(h.Get("Retry-After"))
+		limit, _ := strconv.Atoi(h.Get("X-RateLimit-Limit"))
+		setQuota(h, max(limit, 1), 0, time.Duration(seconds)*time.Second)
+	}
+	body, _ := social.JSON(map[string]string{"error": text}) // a string always encodes
+	writeJSON(x, status, body)
+}
+
+// unsupported returns the error for a use of something that Grapevine lacks.
+func unsupported(what string) error {
+	return social.Errorf(social.Invalid, "this server does not support %s", what)
+}

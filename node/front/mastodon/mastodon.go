@@ -1,0 +1,121 @@
+// Package mastodon is the front that serves Mastodon's client API. It is mounted on
+// node/front/gateway and only translates: rules and storage belong to the services.
+//
+// There is one file per noun, with its routes, handlers and entities.
+package mastodon
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/node/front/gateway"
+	"grapevine/services/graph"
+	"grapevine/services/jobs"
+	"grapevine/services/jobs/builtin"
+	"grapevine/services/lists"
+	"grapevine/services/media"
+	"grapevine/services/moderation"
+	"grapevine/services/notify"
+	"grapevine/services/platform/cache"
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/posts"
+	"grapevine/services/search"
+	"grapevine/services/social"
+	"grapevine/services/timeline"
+	"grapevine/services/trends"
+	"grapevine/services/users"
+)
+
+// Config holds what the front translates to. Only PublicURL and PostLimit are optional.
+type Config struct {
+	Gateway *gateway.Gateway
+	// PublicURL begins all absolute URLs. If it is empty, the address of the request does.
+	PublicURL string
+	// PostLimit is the limit that Publishing applies. Replies say what is left of it.
+	PostLimit *ratelimit.Limiter
+	Now       func() time.Time
+
+	Users         *users.Service
+	Graph         *graph.Service
+	Posts         *posts.Service
+	Publishing    Publishing
+	Media         *media.Service
+	Timelines     *timeline.Service
+	Lists         *lists.Service
+	Notifications *notify.Service
+	Search        *search.Service
+	Trends        *trends.Service
+	Moderation    *moderation.Service
+	Jobs          *jobs.Service
+	Scheduler     *builtin.Service
+}
+
+// Publishing takes what counts against the limit on posting.
+type Publishing interface {
+	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
+	Repost(ctx context.Context, who social.Identity, id string) error
+	Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error)
+	Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
+	SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
+}
+
+// Front implements gateway.Front. Its fields do not change after New.
+type Front struct {
+	Config
+	mux     *http.ServeMux
+	table   []*route
+	mounted http.Handler
+	counts  *cache.Cache[accountCounts]
+}
+
+// New returns the front.
+func New(cfg Config) (*Front, error) {
+	cfg.PublicURL = strings.TrimSuffix(cfg.PublicURL, "/")
+	counts, err := newCountCache()
+	if err != nil {
+		return nil, fmt.Errorf("mastodon: make the cache of counts: %w", err)
+	}
+	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: counts}
+	f.routes()
+	f.mux.HandleFunc("/", f.noRoute)
+	f.mounted = cfg.Gateway.Mount(f)
+	return f, nil
+}
+
+// routes fills the route table.
+func (f *Front) routes() {
+	f.accountRoutes()
+
+	f.timelineRoutes()
+
+	f.webRoutes()
+}
+
+// prefixes begin the paths of this front.
+var prefixes = []string{"/api/", "/oauth/", "/nodeinfo/", "/.well-known/", "/avatars/", "/headers/"}
+
+// Before returns a handler that serves the paths of this front, and passes all others to next.
+func (f *Front) Before(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(r.URL.Path, p) }) {
+			f.mounted.ServeHTTP(w, routable(r))
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// routable returns a request without a trailing slash, which the mux would not match.
+func routable(r *http.Request) *http.Request {
+	if !strings.HasSuffix(r.URL.Path, "/") {
+		return r
+	}
+	r = r.Clone(r.Context())
+	r.URL.Path, r.URL.RawPath = strings.TrimRight(r.URL.Path, "/"), ""
+	return r
+}

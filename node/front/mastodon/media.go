@@ -1,0 +1,65 @@
+package mastodon
+
+import (
+	"strconv"
+	"strings"
+
+	"grapevine/services/social"
+)
+
+// attachment is Mastodon's MediaAttachment.
+type attachment struct {
+	ID          string  `json:"id"`
+	Type        string  `json:"type"`
+	URL         string  `json:"url"`
+	PreviewURL  *string `json:"preview_url"`
+	RemoteURL   *string `json:"remote_url"`
+	Description *string `json:"description"`
+	BlurHash    *string `json:"blurhash"`
+	Meta        struct {
+		Original dimensions `json:"original"`
+		Small    dimensions `json:"small,omitzero"`
+	} `json:"meta"`
+}
+
+type dimensions struct {
+	Width    int     `json:"width,omitzero"`
+	Height   int     `json:"height,omitzero"`
+	Size     string  `json:"size,omitzero"`
+	Aspect   float64 `json:"aspect,omitzero"`
+	Duration float64 `json:"duration,omitzero"`
+}
+
+// previewSide bounds the width and height of a preview; see social.Media.
+const previewSide = 800
+
+func dimensionsOf(width, height int) dimensions {
+	if width == 0 || height == 0 {
+		return dimensions{}
+	}
+	return dimensions{Width: width, Height: height, Size: strconv.Itoa(width) + "x" + strconv.Itoa(height), Aspect: float64(width) / float64(height)}
+}
+
+func (c *call) attachments(media []social.Media) []attachment {
+	all := make([]attachment, len(media))
+	for i, m := range media {
+		all[i] = c.attachment(m)
+	}
+	return all
+}
+
+// attachment renders media. Its URLs need no token: only those who may see a post learn them.
+func (c *call) attachment(m social.Media) attachment {
+	kind, _, _ := strings.Cut(m.Type, "/")
+	a := attachment{ID: m.ID, Type: kind, URL: c.base + m.URL, Description: nullable(m.Description), BlurHash: nullable(m.BlurHash)}
+	a.Meta.Original = dimensionsOf(m.Width, m.Height)
+	a.Meta.Original.Duration = m.Duration
+	switch {
+	case m.PreviewURL != "":
+		longer := max(m.Width, m.Height, previewSide)
+		a.PreviewURL, a.Meta.Small = new(c.base+m.PreviewURL), dimensionsOf(m.Width*previewSide/longer, m.Height*previewSide/longer)
+	case kind == "video": // apps expect a picture for every video
+		a.PreviewURL = new(c.base + defaultHeader)
+	}
+	return a
+}

@@ -1,0 +1,91 @@
+package mastodon_test
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+)
+
+// schemaFile is an OpenAPI document of Mastodon's API, which lies beside the repository if at all.
+const schemaFile = "../../../../shared/data/mastodon-api/schema.json"
+
+type reference struct {
+	sync.Mutex
+	compiler *jsonschema.Compiler
+	paths    object
+}
+
+// loadReference returns nil if there is no document.
+var loadReference = sync.OnceValues(func() (*reference, error) {
+	file, err := os.ReadFile(schemaFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	// Its alternatives overlap: every Quote is also a ShallowQuote.
+	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(bytes.ReplaceAll(file, []byte(`"oneOf"`), []byte(`"anyOf"`))))
+	if err != nil {
+		return nil, err
+	}
+	r := &reference{compiler: jsonschema.NewCompiler(), paths: document.(object)["paths"].(object)}
+	r.compiler.AssertFormat()
+	return r, r.compiler.AddResource("urn:mastodon", document)
+})
+
+// checkSchema checks that an error has Mastodon's form, and that any other reply matches the
+// document, if that describes it.
+func checkSchema(t testing.TB, r *http.Request, got reply) {
+	t.Helper()
+	if got.status >= 400 && strings.HasPrefix(r.URL.Path, "/api/") && !bytes.Contains(got.body, []byte(`"error":"`)) {
+		t.Errorf("%s: the error is %s", got.asked, got.body)
+	}
+	ref, err := loadReference()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if ref == nil || got.status >= 300 {
+		return
+	}
+	ref.Lock()
+	defer ref.Unlock()
+	keys := []string{ref.template(r.URL.Path), strings.ToLower(r.Method), "responses", strconv.Itoa(got.status), "content", "application/json", "schema"}
+	at, pointer := ref.paths, "urn:mastodon#/paths"
+	for _, key := range keys {
+		if at, _ = at[key].(object); at == nil {
+			return
+		}
+		pointer += "/" + strings.NewReplacer("/", "~1", "{", "%7B", "}", "%7D").Replace(key)
+	}
+	body, err := jsonschema.UnmarshalJSON(bytes.NewReader(got.body))
+	if err == nil {
+		err = must(ref.compiler.Compile(pointer)).Validate(body)
+	}
+	if err != nil {
+		t.Errorf("%s: %v\n%s", got.asked, err, got.body)
+	}
+}
+
+// template returns the path of the document that matches a request's with the fewest parameters.
+func (r *reference) template(path string) (best string) {
+	segments := strings.Split(strings.TrimSuffix(path, "/"), "/")
+	for template := range r.paths {
+		parts := strings.Split(template, "/")
+		matches := len(parts) == len(segments)
+		for i := 0; matches && i < len(parts); i++ {
+			matches = parts[i] == segments[i] || strings.HasPrefix(parts[i], "{")
+		}
+		if matches && (best == "" || strings.Count(template, "{") < strings.Count(best, "{")) {
+			best = template
+		}
+	}
+	return best
+}

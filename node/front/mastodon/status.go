@@ -1,0 +1,190 @@
+package mastodon
+
+import (
+	"slices"
+	"time"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+// status is Mastodon's Status.
+type status struct {
+	ID                 string        `json:"id"`
+	CreatedAt          time.Time     `json:"created_at"`
+	EditedAt           *time.Time    `json:"edited_at"`
+	InReplyToID        *string       `json:"in_reply_to_id"`
+	InReplyToAccountID *string       `json:"in_reply_to_account_id"`
+	Sensitive          bool          `json:"sensitive"`
+	SpoilerText        string        `json:"spoiler_text"`
+	Visibility         string        `json:"visibility"`
+	Language           *string       `json:"language"`
+	URI                string        `json:"uri"`
+	URL                string        `json:"url"`
+	RepliesCount       int           `json:"replies_count"`
+	ReblogsCount       int           `json:"reblogs_count"`
+	FavouritesCount    int           `json:"favourites_count"`
+	Favourited         bool          `json:"favourited"`
+	Reblogged          bool          `json:"reblogged"`
+	Bookmarked         bool          `json:"bookmarked"`
+	Muted              bool          `json:"muted"`
+	Pinned             bool          `json:"pinned"`
+	Content            string        `json:"content"`
+	Text               *string       `json:"text,omitzero"` // only in the reply to a deletion
+	Reblog             *status       `json:"reblog"`
+	Account            *account      `json:"account"`
+	MediaAttachments   []attachment  `json:"media_attachments"`
+	Mentions           []mention     `json:"mentions"`
+	Tags               []statusTag   `json:"tags"`
+	Emojis             none          `json:"emojis"`
+	Card               *struct{}     `json:"card"`
+	Poll               *poll         `json:"poll"`
+	Quote              *quote        `json:"quote"`
+	QuoteApproval      quoteApproval `json:"quote_approval"`
+}
+
+type mention struct {
+	ID       string `json:"id"`
+	Username string `json:"username"`
+	Acct     string `json:"acct"`
+	URL      string `json:"url"`
+}
+
+type statusTag struct {
+	Name string `json:"name"`
+	URL  string `json:"url"`
+}
+
+type quote struct {
+	State        string  `json:"state"`
+	QuotedStatus *status `json:"quoted_status"`
+}
+
+// quoteApproval tells apps whether to offer quoting.
+type quoteApproval struct {
+	Automatic   []string `json:"automatic"`
+	Manual      none     `json:"manual"`
+	CurrentUser string   `json:"current_user"`
+}
+
+// private is Mastodon's name for social.Followers. The other visibilities have the same names.
+const private = "private"
+
+func visibilityName(v social.Visibility) string {
+	if v == social.Followers {
+		return private
+	}
+	return string(v)
+}
+
+// status renders a post, or returns NotFound if its author is gone.
+func (c *call) status(p *social.Post) (*status, error) {
+	all, err := c.statuses([]*social.Post{p})
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, social.Errorf(social.NotFound, "there is no post %q", p.ID)
+	}
+	return all[0], nil
+}
+
+// statuses renders posts in their order, and reads all their accounts at once. It leaves out
+// nil, and posts whose author is gone.
+func (c *call) statuses(posts []*social.Post) ([]*status, error) {
+	var ids []string
+	for _, p := range posts {
+		ids = appendPeople(ids, p)
+	}
+	people, err := c.accountsByID(ids)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*status, 0, len(posts))
+	for _, p := range posts {
+		if s := c.renderStatus(p, people); s != nil {
+			all = append(all, s)
+		}
+	}
+	return all, nil
+}
+
+// appendPeople appends the ids of the accounts that rendering a post needs.
+func appendPeople(ids []string, p *social.Post) []string {
+	if p == nil {
+		return ids
+	}
+	if p.Visibility == social.Direct { // its text need not name its readers
+		ids = append(ids, p.Mentions...)
+	}
+	return appendPeople(appendPeople(append(ids, p.Author), p.Reposted), p.Quoted)
+}
+
+func (c *call) renderStatus(p *social.Post, people map[string]*account) *status {
+	if p == nil || people[p.Author] == nil {
+		return nil
+	}
+	author := people[p.Author]
+	address := author.URL + "/" + p.ID
+	s := &status{
+		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
+		Sensitive: p.Sensitive, SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), URI: address, URL: address,
+		Pinned: p.Pinned && p.Author == c.who.User, Content: c.paragraphs(p.Text, p.Entities), Account: author,
+		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: renderPoll(p), QuoteApproval: approvalOf(p),
+	}
+	for _, name := range p.Tags {
+		s.Tags = append(s.Tags, statusTag{Name: name, URL: c.tagURL(name)})
+	}
+	if n := p.Counts; n != nil {
+		s.RepliesCount, s.ReblogsCount, s.FavouritesCount = n.Replies, n.Reposts, n.Likes
+	}
+	if v := p.Viewer; v != nil {
+		s.Favourited, s.Reblogged, s.Bookmarked = v.Liked, v.Reposted, v.Bookmarked
+	}
+	if quoted := c.renderStatus(p.Quoted, people); quoted != nil {
+		s.Quote = &quote{State: "accepted", QuotedStatus: quoted}
+		// Apps that show quotes hide this class; the others show the link.
+		s.Content += `<p class="quote-inline">RE: ` + c.anchor(text.Entity{Type: text.Link, URL: quoted.URL}, quoted.URL) + `</p>`
+	}
+	if p.RepostOf != "" {
+		if s.Reblog = c.renderStatus(p.Reposted, people); s.Reblog == nil {
+			return nil
+		}
+		s.Favourited, s.Reblogged, s.Bookmarked = s.Reblog.Favourited, s.Reblog.Reblogged, s.Reblog.Bookmarked
+	}
+	return s
+}
+
+// mentions returns the accounts that a post names and, for a direct post, its other readers.
+func (c *call) mentions(p *social.Post, people map[string]*account) []mention {
+	var all []mention
+	add := func(id, name string) {
+		if name != "" && !slices.ContainsFunc(all, func(m mention) bool { return m.ID == id }) {
+			all = append(all, mention{ID: id, Username: name, Acct: name, URL: c.profileURL(name)})
+		}
+	}
+	for _, e := range p.Entities {
+		add(e.User, e.Username)
+	}
+	for _, id := range p.Mentions {
+		if a := people[id]; a != nil && p.Visibility == social.Direct {
+			add(id, a.Username)
+		}
+	}
+	return all
+}
+
+func approvalOf(p *social.Post) quoteApproval {
+	if p.Visibility == social.Followers || p.Visibility == social.Direct {
+		return quoteApproval{CurrentUser: "denied"}
+	}
+	return quoteApproval{Automatic: []string{"public"}, CurrentUser: "automatic"}
+}
+
+// nullable returns nil for "", which is encoded as null.
+func nullable(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
