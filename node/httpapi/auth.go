@@ -25,10 +25,10 @@ const (
 )
 
 // authenticate returns the middleware that checks the token of a request.
-func (a *api) authenticate(need access) func(huma.Context, func(huma.Context)) {
+func (a *api) authenticate(need access, scope social.Scope) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		x := exchangeOf(ctx.Context())
-		if err := x.identify(need); err != nil {
+		if err := x.identify(need, scope); err != nil {
 			x.Fail(err)
 			return
 		}
@@ -36,10 +36,13 @@ func (a *api) authenticate(need access) func(huma.Context, func(huma.Context)) {
 	}
 }
 
-// identify checks the token, and sets x.who to the account of the token. It
+// identify checks the token and its scope, and sets x.who to the account of the token. It
 // replaces me in the path by the id of that account.
-func (x *exchange) identify(need access) error {
+func (x *exchange) identify(need access, scope social.Scope) error {
 	if err := x.authorize(need); err != nil {
+		return err
+	}
+	if err := x.checkScope(scope); err != nil {
 		return err
 	}
 	for _, name := range []string{"user", "other"} {

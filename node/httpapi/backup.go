@@ -81,6 +81,7 @@ func (a *api) backupRoutes() {
 // stream registers and documents a handler that bypasses huma.
 func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 	op.DefaultStatus = cmp.Or(op.DefaultStatus, http.StatusOK)
+	scope := documentScope(&op)
 	describe(&op, need)
 	problem := &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[client.Problem](), true, "")}
 	for _, status := range append(op.Errors, usualErrors(&op, need, op.RequestBody != nil)...) {
@@ -91,7 +92,7 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 	a.huma.OpenAPI().AddOperation(&op)
 	a.mux.HandleFunc(op.Method+" "+op.Path, func(_ http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
-		if err := x.identify(need); err != nil {
+		if err := x.identify(need, scope); err != nil {
 			x.Fail(err)
 			return
 		}

@@ -149,11 +149,12 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 		op.DefaultStatus = http.StatusOK
 	}
 	op.BodyReadTimeout = -1 // the gateway has already read the body
+	scope := documentScope(&op)
 	op.Errors = append(op.Errors, usualErrors(&op, need, hasBody)...)
 	describe(&op, need)
 	describeTag(&op)
 	if need != anyone {
-		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(need))
+		op.Middlewares = slices.Insert(op.Middlewares, 0, a.authenticate(need, scope))
 	}
 	op.Middlewares = append(op.Middlewares, func(ctx huma.Context, next func(huma.Context)) {
 		restorePlus(exchangeOf(ctx.Context()).r.URL, ctx.Operation().Parameters)

@@ -28,7 +28,7 @@ func (a *api) profileRoutes() {
 func (a *api) operatorOnly(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		x := exchangeOf(r.Context())
-		if err := x.identify(operator); err != nil {
+		if err := x.identify(operator, noApps); err != nil {
 			x.Fail(err)
 			return
 		}

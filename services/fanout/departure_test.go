@@ -96,6 +96,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	w.write(append(schema.Filing(social.Report{ID: notice.ID, Kind: social.ReportComplaint, User: ann.User}), schema.Reached(ann.User, schema.ReachLock))...)
 	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true)), schema.Reached(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{
+		schema.Grant(ann.User, notice.ID),
 		schema.Address(ann.User, "ann@example.org"), schema.RecoveryCode(ann.User, "code"), schema.Applied(ann.User, eve.User),
 		schema.Channel(ann.User, notice.ID), schema.ChannelMember(ann.User, notice.ID, bob.User),
 	} {

@@ -27,6 +27,9 @@ func parseChannels(who social.Identity, names []string) ([]channel, error) {
 	var all []channel
 	for _, name := range names {
 		c, err := parseChannel(who, name)
+		if err == nil {
+			err = who.Need(c.scope())
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -42,6 +45,14 @@ func parseChannels(who social.Identity, names []string) ([]channel, error) {
 		return nil, social.InvalidField("channels", "must be 1 to %d of home, notifications, public, tag:NAME and channel:NAME, separated by commas", MaxChannels)
 	}
 	return all, nil
+}
+
+// scope returns the scope with which an app may follow the channel.
+func (c channel) scope() social.Scope {
+	if c.kind == KindPost {
+		return "read:statuses"
+	}
+	return "read:notifications"
 }
 
 func parseChannel(who social.Identity, name string) (c channel, err error) {

@@ -36,6 +36,9 @@ func (s *Service) File(ctx context.Context, who social.Identity, media string) (
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return "", err
 	}
+	if err := who.Need("admin:read:reports"); err != nil {
+		return "", err
+	}
 	c, err := s.complaint(ctx, who, media, func(c complaint) bool { return c.copies[media] != "" })
 	return cmp.Or(c.copies[media], media), err
 }

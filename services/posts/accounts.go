@@ -109,7 +109,7 @@ func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []st
 
 // reviewer returns the viewer, with Reviewing set for a moderator or the operator.
 func (s *Service) reviewer(ctx context.Context, viewer social.Identity) social.Identity {
-	if !viewer.Anonymous() {
+	if !viewer.Anonymous() && viewer.Allows("admin:read:accounts") {
 		self, _ := s.self(ctx, viewer) // if it cannot be read, the viewer sees what members see
 		viewer.Reviewing = self.staff || viewer.User == social.Operators
 	}

@@ -36,6 +36,10 @@ type Identity struct {
 	Generation string
 	// Queue is set for a worker token, and names the only queue on which it may work.
 	Queue string
+	// App is set for the token of an OAuth app, which may do only what Scopes allow. A token that the
+	// app has for itself has no User.
+	App    string
+	Scopes Scopes
 	// Reviewing is set for a moderator who asks for the posts of an account or for one post: these
 	// are shown although their author is silenced or suspended.
 	Reviewing bool
@@ -57,8 +61,10 @@ type LogIn struct {
 	Device    string    `json:"device" doc:"The name given at the log-in, or what the User-Agent says, such as Firefox on Linux. Empty when unknown."`
 	CreatedAt time.Time `json:"created_at"`
 	RenewedAt time.Time `json:"renewed_at" doc:"When its latest token was issued."`
-	ExpiresAt time.Time `json:"expires_at"`
+	ExpiresAt time.Time `json:"expires_at" doc:"In the year 9999 for an app, whose token lasts until it is revoked."`
 	Current   bool      `json:"current" doc:"Whether it is that of the request's token."`
+
+	App *AuthorizedApp `json:"app,omitempty" doc:"Set for the token of an OAuth app. The device is then the app's name."`
 }
 
 // MaxDevice bounds the characters of the name of a device.

@@ -9,7 +9,6 @@ import (
 	"time"
 	"unicode"
 
-	"grapevine/crdt"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -98,6 +97,9 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 	if who.Anonymous() {
 		return "", time.Time{}, errNoSession
 	}
+	if who.App != "" {
+		return "", time.Time{}, social.Errorf(social.Forbidden, "the token of an app lasts until it is revoked, and is not renewed")
+	}
 	if err := validateDevice(device); err != nil {
 		return "", time.Time{}, err
 	}
@@ -114,25 +116,28 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 	return issue(s.key, who), who.Expires, nil
 }
 
-// LogIns returns the log-ins of who's account that have not ended, newest first.
+// LogIns returns the log-ins of who's account that have not ended, and the apps that it has
+// authorized, newest first.
 func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.LogIn], error) {
 	if who.Anonymous() {
 		return social.Page[social.LogIn]{}, errNoSession
 	}
-	noted := map[string]crdt.Row{}
+	noted := map[string]store.Entry{}
 	return schema.List[social.LogIn]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
-			entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyLogIn, who.User, after, true, limit))
+			found, err := schema.ScanEach(ctx, s.rows, schema.Of(schema.FamilyLogIn, who.User, after, true, limit), schema.Of(schema.FamilyGrant, who.User, after, true, limit))
 			if err != nil {
 				return nil, fmt.Errorf("read log-ins: %w", err)
 			}
+			entries := slices.Concat(found...)
+			slices.SortFunc(entries, func(a, b store.Entry) int { return strings.Compare(b.Key.Sort, a.Key.Sort) })
 			for _, e := range entries {
-				noted[schema.Other(e.Key)] = e.Row
+				noted[schema.Other(e.Key)] = e
 			}
 			ids := schema.Others(entries)
 			// The request's own log-in is there even if it was not noted.
-			at, found := slices.BinarySearchFunc(ids, who.TokenID, func(id, own string) int { return strings.Compare(own, id) })
-			if !found && (after == "" || who.TokenID < after) && at < limit {
+			at, listed := slices.BinarySearchFunc(ids, who.TokenID, func(id, own string) int { return strings.Compare(own, id) })
+			if !listed && (after == "" || who.TokenID < after) && at < limit {
 				ids = slices.Insert(ids, at, who.TokenID)
 			}
 			return ids[:min(len(ids), limit)], nil
@@ -143,7 +148,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Cu
 }
 
 // logIns returns the log-ins of the ids, the zero LogIn for those that have ended.
-func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string, noted map[string]crdt.Row) ([]social.LogIn, error) {
+func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string, noted map[string]store.Entry) ([]social.LogIn, error) {
 	keys := make([]store.Key, len(ids))
 	for i, id := range ids {
 		keys[i] = schema.Revoked(who.User, id)
@@ -155,14 +160,21 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 	all := make([]social.LogIn, len(ids))
 	for i, id := range ids {
 		l := schema.LogInRecord{Generation: who.Generation, Renewed: who.Expires.Add(-tokenLife), Expires: who.Expires}
-		if row := noted[id]; row.Exists() {
-			if l, err = schema.DecodeLogIn(row); err != nil {
-				return nil, err
-			}
+		var app *social.AuthorizedApp
+		switch e := noted[id]; e.Key.Family {
+		case schema.FamilyLogIn:
+			l, err = schema.DecodeLogIn(e.Row)
+		case schema.FamilyGrant:
+			var g schema.GrantRecord
+			g, err = schema.DecodeDocument[schema.GrantRecord](e.Row)
+			l, app = schema.LogInRecord{Device: g.App.Name, Generation: g.Generation, Renewed: social.TimeOf(id), Expires: never}, &g.App
+		}
+		if err != nil {
+			return nil, err
 		}
 		if !revoked[i].Exists() && l.Generation == who.Generation && s.now().Before(l.Expires) {
 			all[i] = social.LogIn{
-				ID: id, Device: l.Device, CreatedAt: social.TimeOf(id), RenewedAt: l.Renewed, ExpiresAt: l.Expires, Current: id == who.TokenID,
+				ID: id, Device: l.Device, CreatedAt: social.TimeOf(id), RenewedAt: l.Renewed, ExpiresAt: l.Expires, Current: id == who.TokenID, App: app,
 			}
 		}
 	}
@@ -176,7 +188,7 @@ func (s *Service) LogOut(ctx context.Context, who social.Identity) error {
 	if who.Anonymous() {
 		return errNoSession
 	}
-	return s.end(ctx, who.User, who.TokenID)
+	return s.end(ctx, who.User, who.TokenID, who.App != "")
 }
 
 // EndLogIn ends one of the log-ins of who's account. It does nothing if that has ended.
@@ -184,26 +196,28 @@ func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) 
 	if who.Anonymous() {
 		return errNoSession
 	}
-	_, err := schema.Confirm(ctx, func(ctx context.Context) (struct{}, error) {
-		rows, err := s.rows.GetMany(ctx, []store.Key{schema.LogIn(who.User, id), schema.Revoked(who.User, id)})
-		if err == nil && id != who.TokenID && !rows[0].Exists() && !rows[1].Exists() {
+	granted, err := schema.Confirm(ctx, func(ctx context.Context) (bool, error) {
+		rows, err := s.rows.GetMany(ctx, []store.Key{schema.LogIn(who.User, id), schema.Revoked(who.User, id), schema.Grant(who.User, id)})
+		if err == nil && id != who.TokenID && !rows[0].Exists() && !rows[1].Exists() && !rows[2].Exists() {
 			err = social.Errorf(social.NotFound, "you have no log-in %.40q", id)
 		}
-		return struct{}{}, err
+		return err == nil && rows[2].Exists(), err
 	})
 	if err != nil {
 		return err
 	}
-	return s.end(ctx, who.User, id)
+	return s.end(ctx, who.User, id, granted)
 }
 
-// end revokes the tokens of a log-in.
-func (s *Service) end(ctx context.Context, user, id string) error {
+// end revokes the tokens of a log-in, or the token of a grant.
+func (s *Service) end(ctx context.Context, user, id string, granted bool) error {
 	ms, err := s.revocation(ctx, user, id)
 	if err != nil {
 		return err
 	}
-	if !s.mixed() {
+	if granted {
+		ms = append(ms, store.Mutation{Key: schema.Grant(user, id), Op: store.Remove})
+	} else if !s.mixed() {
 		ms = append(ms, store.Mutation{Key: schema.LogIn(user, id), Op: store.Remove})
 	}
 	if err := s.endTokens(ctx, user, store.Write{Mutations: ms}); err != nil {
@@ -220,10 +234,25 @@ func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Muta
 	if err != nil {
 		return ms, fmt.Errorf("read revocations: %w", err)
 	}
+	var grants []store.Key
 	for _, e := range old {
 		if made, _ := e.Row.First(); s.now().Sub(made.Time.Time()) > revokedFor && schema.Other(e.Key) != id {
-			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+			grants = append(grants, schema.Grant(user, schema.Other(e.Key)))
 		}
+	}
+	if len(grants) == 0 {
+		return ms, nil
+	}
+	// A grant is left if it was revoked through a node that had not received it. It must go first.
+	left, err := s.rows.GetMany(ctx, grants)
+	if err != nil {
+		return ms, fmt.Errorf("read revoked grants: %w", err)
+	}
+	for i, k := range grants {
+		if !left[i].Exists() {
+			k = schema.Revoked(user, schema.Other(k))
+		}
+		ms = append(ms, store.Mutation{Key: k, Op: store.Remove})
 	}
 	return ms, nil
 }

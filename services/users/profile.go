@@ -32,6 +32,9 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if err != nil {
 		return social.User{}, err
 	}
+	if who.App != "" && patch.Username != nil && *patch.Username != u.Username {
+		return social.User{}, &social.Error{Kind: social.Forbidden, Field: "username", Detail: "cannot be changed by an app; log in with the password"}
+	}
 	ended, err := endedPictures(u, patch)
 	if err == nil {
 		err = s.screen(ctx, patch)

@@ -1,10 +1,12 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/mail"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -67,6 +69,11 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	if err := s.secure(ctx, who.User, nil, schema.Text(schema.FieldNewEmail, a.NewEmail)); err != nil {
 		return err
 	}
+	return s.askToConfirm(ctx, a)
+}
+
+// askToConfirm mails a code to an account's new address.
+func (s *Service) askToConfirm(ctx context.Context, a account) error {
 	code := s.newCode(a, confirming, s.now().Add(codeLife))
 	return s.mail.Send(ctx, social.MailMessage{Template: social.MailConfirm, To: a.NewEmail, Username: a.user.Username, Code: code, Path: "/#/confirm/" + code})
 }
@@ -92,6 +99,9 @@ func (s *Service) readdress(ctx context.Context, a account, address string) erro
 	}
 	if address != "" {
 		ms = append(ms, store.Mutation{Key: next, Op: store.Put})
+	}
+	if a.NewEmail != "" {
+		ms = append(ms, store.Mutation{Key: schema.Address(a.user.ID, unconfirmed(a.NewEmail)), Op: store.Remove})
 	}
 	return s.secure(ctx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
 }
@@ -150,6 +160,34 @@ func (s *Service) addressees(ctx context.Context, username, address string) (fou
 		found = append(found, a)
 	}
 	return found, nil
+}
+
+// unconfirmed returns the name under which the address of a sign-up is indexed until it is confirmed.
+// Anybody can enter any address, so these must not crowd out the confirmed ones.
+func unconfirmed(address string) string { return "unconfirmed " + address }
+
+// usernames returns the names of the accounts that somebody may mean by what they entered to log in.
+// For a username, or an address of nobody, that is the input itself.
+func (s *Service) usernames(ctx context.Context, entered string) (names []string, _ error) {
+	address, notOne := addressOf(entered)
+	if notOne != nil {
+		return []string{entered}, nil
+	}
+	for _, indexed := range []string{address, unconfirmed(address)} {
+		accounts, err := s.addressees(schema.Everyone(ctx), "", indexed)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range accounts {
+			if strings.EqualFold(cmp.Or(a.Email, a.NewEmail), address) && !slices.Contains(names, a.user.Username) {
+				names = append(names, a.user.Username)
+			}
+		}
+	}
+	if len(names) == 0 {
+		names = []string{address}
+	}
+	return names, nil
 }
 
 func (s *Service) resetCode(a account, p purpose, life time.Duration) social.ResetCode {

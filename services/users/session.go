@@ -107,28 +107,40 @@ func (s *Service) giveBack(ctx context.Context, name string, claim causal.Dot, e
 	return err
 }
 
-// LogIn returns a session for a username, its password and, with two-factor log-in, a code. It notes
+// LogIn returns a session for a username or e-mail address, its password and, with two-factor log-in, a code. It notes
 // the name of the device. It fails with Forbidden, and says why, if moderators keep the account out.
 func (s *Service) LogIn(ctx context.Context, username, password, code, device string) (social.Session, error) {
 	if err := validateDevice(device); err != nil {
 		return social.Session{}, err
 	}
-	a, err := s.verified(ctx, username, password)
-	if err == nil {
-		err = s.keptOut(ctx, a)
-	}
+	a, err := s.admitted(ctx, username, password)
 	if err == nil {
 		err = s.second(ctx, a, code)
 	}
 	if err != nil {
 		return social.Session{}, err
 	}
-	if isBcrypt(a.PHC) {
-		_ = s.rehash(ctx, a, password) // the next log-in tries again
-	}
 	session, who := s.session(a.user, a.Generation)
 	s.note(ctx, who, device)
 	return session, nil
+}
+
+// admitted returns the account of a username or an e-mail address if the password is right and the
+// account may log in.
+func (s *Service) admitted(ctx context.Context, name, password string) (a account, _ error) {
+	names, err := s.usernames(ctx, name)
+	for _, name := range names {
+		if a, err = s.verified(ctx, name, password); !errors.Is(err, errWrongLogin) {
+			break
+		}
+	}
+	if err == nil {
+		err = s.keptOut(ctx, a)
+	}
+	if err == nil && isBcrypt(a.PHC) {
+		_ = s.rehash(ctx, a, password) // the next log-in tries again
+	}
+	return a, err
 }
 
 // Suspension returns the owner of a suspended account, who has no token, and the id of the action.

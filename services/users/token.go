@@ -24,12 +24,16 @@ import (
 // node derives from the cluster's secret.
 const (
 	tokenLife   = 30 * 24 * time.Hour
-	maxToken    = 1024 // bytes; ours have about 250
+	maxToken    = 2048 // bytes; ours have about 250, and up to 1,500 with scopes
 	cachedTexts = 16384
 )
 
-// implicit binds tokens to their use without being part of them.
-var implicit = []byte("grapevine session v1")
+// Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their
+// own, so that a release without scopes cannot decrypt one and take it for a log-in.
+var (
+	implicit    = []byte("grapevine session v1")
+	implicitApp = []byte("grapevine app v1")
+)
 
 func tokenKey(secret [32]byte) (paseto.V4SymmetricKey, error) {
 	derived, err := hkdf.Key(sha256.New, secret[:], nil, "grapevine session token key v1", 32)
@@ -39,8 +43,11 @@ func tokenKey(secret [32]byte) (paseto.V4SymmetricKey, error) {
 	return paseto.V4SymmetricKeyFromBytes(derived)
 }
 
-// claimGeneration is the name of the token's only claim that PASETO does not define.
-const claimGeneration = "generation"
+// The claims that PASETO does not define.
+const (
+	claimGeneration = "generation"
+	claimScope      = "scope"
+)
 
 func issue(key paseto.V4SymmetricKey, g social.Identity) string {
 	t := paseto.NewToken()
@@ -50,7 +57,12 @@ func issue(key paseto.V4SymmetricKey, g social.Identity) string {
 	if g.Generation != "" {
 		t.SetString(claimGeneration, g.Generation)
 	}
-	return t.V4Encrypt(key, implicit)
+	if g.App == "" {
+		return t.V4Encrypt(key, implicit)
+	}
+	t.SetAudience(g.App)
+	t.SetString(claimScope, string(g.Scopes))
+	return t.V4Encrypt(key, implicitApp)
 }
 
 // open decrypts a token. It does not look at the expiry.
@@ -58,9 +70,18 @@ func open(key paseto.V4SymmetricKey, token string) (g social.Identity, err error
 	if len(token) > maxToken {
 		return g, errors.New("token too long")
 	}
-	t, err := paseto.NewParserWithoutExpiryCheck().ParseV4Local(key, token, implicit)
+	parser := paseto.NewParserWithoutExpiryCheck()
+	t, err := parser.ParseV4Local(key, token, implicit)
 	if err != nil {
-		return g, err
+		if t, err = parser.ParseV4Local(key, token, implicitApp); err != nil {
+			return g, err
+		}
+		if g.App, err = t.GetAudience(); err != nil {
+			return g, err
+		}
+		if err = t.Get(claimScope, &g.Scopes); err != nil {
+			return g, err
+		}
 	}
 	if g.User, err = t.GetSubject(); err != nil {
 		return g, err
@@ -139,8 +160,8 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	}
 	good, err := s.stands(ctx, t.Identity)
 	switch {
-	case errors.Is(err, store.ErrUnavailable):
-		return t.Identity, nil
+	case errors.Is(err, store.ErrUnavailable) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
+		return t.Identity, nil // an older token of an app may have been revoked long ago
 	case err != nil:
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	case !good:
@@ -172,14 +193,19 @@ func (s *Service) opened(token string) (*openedToken, error) {
 }
 
 // stands reports whether the token's user exists, has not logged the token out, and has
-// started no other generation of tokens. If the user is missing or the generation
-// differs, it asks a majority, because a new account or password may be used at once on a
+// started no other generation of tokens. If the user or an app's grant is missing, or the
+// generation differs, it asks a majority, because a new account or password may be used at once on a
 // node that has not received it.
 func (s *Service) stands(ctx context.Context, g social.Identity) (bool, error) {
 	keys := []store.Key{schema.User(g.User), schema.Credential(g.User), schema.Revoked(g.User, g.TokenID)}
-	good := func(rows []crdt.Row) bool { return rows[0].Exists() && schema.Generation(rows[1]) == g.Generation }
+	if g.App != "" {
+		keys = append(keys, schema.Grant(g.User, g.TokenID))
+	}
+	good := func(rows []crdt.Row) bool {
+		return rows[0].Exists() && schema.Generation(rows[1]) == g.Generation && (g.App == "" || rows[3].Exists())
+	}
 	rows, err := s.rows.GetMany(ctx, keys)
-	if err == nil && !good(rows) {
+	if err == nil && !good(rows) && !rows[2].Exists() {
 		rows, err = s.confirmed(ctx, g, keys, rows)
 	}
 	if err != nil {

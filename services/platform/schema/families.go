@@ -109,6 +109,11 @@ const (
 	FamilyChannelMember store.Family = 96
 	FamilyJoined        store.Family = 97
 
+	// OAuth.
+	FamilyApp        store.Family = 115
+	FamilyAppRevoked store.Family = 116
+	FamilyGrant      store.Family = 117
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -149,6 +154,11 @@ var kinds = [256]Kind{
 	FamilyAddress:      {"e-mail addresses", "user/address", source, withAccount, leader, stays, private, 3},
 	FamilyAddressee:    {"accounts of the address", "address/user", reverseOf(FamilyAddress), withAccount, leader, stays, private, 3},
 	FamilyRecoveryCode: {"recovery codes", "user/code", source, withAccount, leader, stays, private, 3},
+
+	// OAuth apps, and the access that accounts gave them.
+	FamilyApp:        {"app", "state/app", source, never, nobody, stays, indexed, 4},
+	FamilyAppRevoked: {"revoked tokens of the app", "app/token", source, never, nobody, stays, plain, 4},
+	FamilyGrant:      {"authorized apps", "user/token", source, withAccount, leader, stays, private, 4},
 
 	// What two accounts are to each other.
 	FamilyFollowing: {"following", "user/followee", source, withAccount, leader, imported, plain, 1},

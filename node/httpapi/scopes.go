@@ -1,0 +1,107 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"grapevine/node/front/gateway"
+	"grapevine/services/social"
+)
+
+// Two entries of scopeOperations are not scopes.
+const (
+	// noApps are operations that need a log-in. They manage credentials, or create something that
+	// would give access beyond a token's scopes or after its revocation.
+	noApps social.Scope = ""
+	// anyScope are operations that every token may call, or whose service checks the scope.
+	anyScope social.Scope = "*"
+)
+
+// scopeOperations lists, for each scope, the ids of the operations for which the token of an OAuth
+// app needs it. An operation that is missing here is closed to apps, and fails a test.
+var scopeOperations = map[social.Scope]string{
+	anyScope:  "log-out stream",
+	"profile": "get-current-session",
+
+	"read:accounts":  "get-user list-users list-followers list-following list-friends list-mutuals list-suggestions get-path list-likes list-reposts",
+	"write:accounts": "update-user set-avatar remove-avatar set-header remove-header dismiss-notice pin-post unpin-post",
+	"read:follows":   "get-relation list-relations list-follow-requests list-friend-requests",
+	"write:follows":  "follow unfollow approve-follower decline-follower remove-follower befriend unfriend",
+	"read:blocks":    "list-blocks",
+	"write:blocks":   "block unblock",
+	"read:mutes":     "list-mutes",
+	"write:mutes":    "mute unmute",
+	"read:filters":   "get-muted-words",
+	"write:filters":  "mute-words",
+	"read:lists":     "list-lists get-list list-list-members list-timeline",
+	"write:lists":    "create-list rename-list delete-list add-to-list remove-from-list",
+
+	"read:statuses": `get-post get-thread get-post-history get-preview list-user-posts list-pins get-media-original get-media-preview explain
+		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts`,
+	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post vote",
+	"write:media":         "upload-media get-media describe-media delete-media",
+	"write:conversations": "read-conversation",
+	"read:favourites":     "list-liked",
+	"write:favourites":    "like-post unlike-post",
+	"read:bookmarks":      "list-bookmarks",
+	"write:bookmarks":     "bookmark-post unbookmark-post",
+	"read:search":         "search",
+	"write:reports":       "report appeal",
+
+	"read:notifications": "list-notifications count-unread get-notification-preferences list-channels list-channel list-channel-members",
+	"write:notifications": `read-notifications set-notification-preferences
+		publish create-channel delete-channel add-channel-member remove-channel-member`,
+
+	"admin:read":          "list-actions list-filters",
+	"admin:read:accounts": "inspect-user inspect-posts",
+	"admin:read:reports":  "list-reports",
+	"admin:write":         "moderate add-filter remove-filter list-invites invite end-invite change-settings set-role",
+
+	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
+		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor
+		create-access-key list-access-keys revoke-access-key
+		export-user start-export load-export import-user start-import
+		create-webhook list-webhooks get-webhook update-webhook delete-webhook rotate-webhook-secret test-webhook list-webhook-deliveries redeliver
+		add-job add-jobs get-job list-jobs retry-job delete-job lease-jobs complete-job fail-job snooze-job extend-job
+		list-queues pause-queue resume-queue retry-dead-jobs delete-queue list-schedules set-schedule delete-schedule
+		create-worker-token list-worker-tokens revoke-worker-token`,
+}
+
+// scopeOf returns the entry of scopeOperations that lists an operation.
+func scopeOf(operation string) (_ social.Scope, listed bool) {
+	for scope, operations := range scopeOperations {
+		for id := range strings.FieldsSeq(operations) {
+			if id == operation {
+				return scope, true
+			}
+		}
+	}
+	return noApps, false
+}
+
+// checkScope fails if the request has the token of an app that lacks a scope.
+func (x *exchange) checkScope(need social.Scope) error {
+	switch {
+	case x.who.App == "" || need == anyScope:
+		return nil
+	case need == noApps:
+		return gateway.NewError(gateway.Forbidden, "", "no scope allows an app to do this; use the token of a log-in, from POST /v1/sessions")
+	}
+	return x.who.Need(need)
+}
+
+// documentScope returns the scope that an operation needs, and adds it to its documentation.
+func documentScope(op *huma.Operation) social.Scope {
+	scope, listed := scopeOf(op.OperationID)
+	note := fmt.Sprintf("The token of an OAuth app needs the scope `%s`.", scope)
+	if scope == noApps {
+		note = "Not available to OAuth apps."
+	}
+	if listed && scope != anyScope {
+		op.Description = strings.TrimSpace(op.Description + "\n\n" + note)
+		op.Errors = append(op.Errors, gateway.Forbidden.Status)
+	}
+	return scope
+}

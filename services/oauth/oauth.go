@@ -1,0 +1,117 @@
+// Package oauth is the OAuth 2 authorization server: it registers apps, and issues and revokes
+// their tokens. It knows no HTTP. Passwords, and the tokens that act for an account, belong to
+// services/users. DESIGN.md explains how every step works on any node.
+package oauth
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"time"
+
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Users is what the service needs of services/users.
+type Users interface {
+	CheckPassword(ctx context.Context, name, password string) (social.Identity, error)
+	CheckCode(ctx context.Context, who social.Identity, code string) error
+	CreateForApp(ctx context.Context, n social.NewUser, address string) (social.Identity, error)
+	Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (token string, err error)
+	Claims(token string) (who social.Identity, ok bool)
+	LogOut(ctx context.Context, who social.Identity) error
+}
+
+// Config is what the service needs.
+type Config struct {
+	Rows  store.Rows
+	Users Users
+	// Key signs codes, tickets and client tokens. It is the same on all nodes.
+	Key []byte
+	// Now is the wall clock. Nil means time.Now.
+	Now func() time.Time
+}
+
+// Service is the authorization server. It is safe for concurrent use.
+type Service struct {
+	cfg Config
+	// writes limits, by client address, the rows that can be added without an account.
+	writes *ratelimit.Limiter
+}
+
+// New returns the service.
+func New(cfg Config) *Service {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	return &Service{cfg: cfg, writes: ratelimit.New(100, 6*time.Second, "too many apps were registered or revoked from your address")}
+}
+
+// The error codes of RFC 6749.
+const (
+	InvalidRequest          = "invalid_request"
+	InvalidClient           = "invalid_client"
+	InvalidGrant            = "invalid_grant"
+	InvalidScope            = "invalid_scope"
+	UnauthorizedClient      = "unauthorized_client"
+	UnsupportedGrantType    = "unsupported_grant_type"
+	UnsupportedResponseType = "unsupported_response_type"
+	AccessDenied            = "access_denied"
+)
+
+// Error is an error that the protocol has a code for.
+type Error struct {
+	Code        string
+	Description string
+}
+
+func (e *Error) Error() string { return e.Code + ": " + e.Description }
+
+func errorf(code, format string, args ...any) error {
+	return &Error{Code: code, Description: fmt.Sprintf(format, args...)}
+}
+
+var encoding = base64.RawURLEncoding.Strict()
+
+// sign returns fields, which contain no line breaks, with a signature. The signature also covers the
+// bound values, which the result does not contain: whoever verifies it must know them.
+func (s *Service) sign(fields []string, bound ...string) string {
+	payload := encoding.EncodeToString([]byte(strings.Join(fields, "\n")))
+	return payload + "." + s.signature(payload, bound)
+}
+
+// verify returns the fields of a result of sign, or nil.
+func (s *Service) verify(signed string, bound ...string) []string {
+	payload, signature, _ := strings.Cut(signed, ".")
+	fields, err := encoding.DecodeString(payload)
+	if err != nil || !hmac.Equal([]byte(signature), []byte(s.signature(payload, bound))) {
+		return nil
+	}
+	return strings.Split(string(fields), "\n")
+}
+
+func (s *Service) signature(payload string, bound []string) string {
+	mac := hmac.New(sha256.New, s.cfg.Key)
+	mac.Write(fmt.Appendf(nil, "%q %q", payload, bound))
+	return encoding.EncodeToString(mac.Sum(nil)[:20])
+}
+
+// hash is the S256 method of PKCE. It also protects stored client secrets, which are random.
+func hash(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return encoding.EncodeToString(sum[:])
+}
+
+// newID returns an id in the slot of another.
+func (s *Service) newID(beside string) string {
+	slot, _ := social.SlotOf(beside)
+	return social.NewID(slot, s.cfg.Now())
+}
+
+// age returns how long ago an id was made.
+func (s *Service) age(id string) time.Duration { return s.cfg.Now().Sub(social.TimeOf(id)) }

@@ -1,0 +1,164 @@
+package users
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// A grant is the access that an account gave to an OAuth app. Its token has scopes and does not
+// expire. Revocations are dropped after a while, so the token is valid only while the grant's row
+// exists.
+
+// maxGrants bounds the grants of an account. A script that logs in at every run makes many.
+const maxGrants = 500
+
+// never is the expiry of a token that lasts until it is revoked.
+var never = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
+
+// ErrGranted is returned by Grant for an id that was used before.
+var ErrGranted = errors.New("users: a token with this id was issued before")
+
+// CheckPassword is the first half of a log-in, for a front that asks for the second factor in a step
+// of its own. It applies the rules of LogIn, and returns the account with the generation of its
+// tokens. The caller must then call CheckCode.
+func (s *Service) CheckPassword(ctx context.Context, name, password string) (social.Identity, error) {
+	a, err := s.admitted(ctx, name, password)
+	if err != nil {
+		return social.Identity{}, err
+	}
+	return social.Identity{User: a.user.ID, Generation: a.Generation}, nil
+}
+
+// CheckCode checks and uses up a code of the second factor, if the account that CheckPassword
+// returned has one. For a missing or wrong code the error is Unauthenticated, with the field code.
+func (s *Service) CheckCode(ctx context.Context, who social.Identity, code string) error {
+	a, err := s.unchanged(ctx, who)
+	if err != nil {
+		return err
+	}
+	return s.second(ctx, a, code)
+}
+
+// unchanged returns who's account, unless its tokens were ended since who logged in.
+func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, error) {
+	a, err := s.latest(ctx, who.User)
+	if social.KindOf(err) == social.NotFound || err == nil && (a.Generation != who.Generation || a.user.Standing == social.Suspended) {
+		err = social.Errorf(social.Unauthenticated, "the account was logged out meanwhile; log in again")
+	}
+	return a, err
+}
+
+// Grant returns a token with which an app acts for an account that has just logged in. The caller
+// chooses who.TokenID, a new id. Of all calls with one id, on any nodes, one succeeds and the others
+// return ErrGranted, even after the token was revoked.
+func (s *Service) Grant(ctx context.Context, who social.Identity, app social.AuthorizedApp) (token string, _ error) {
+	if _, err := s.unchanged(ctx, who); err != nil {
+		return "", err
+	}
+	w, err := s.spending(ctx, who.User, social.TimeOf(who.TokenID), who.TokenID)
+	if err != nil {
+		return "", err
+	}
+	// The coordinator may be new, and lack what its predecessor wrote last.
+	spent, err := schema.Surely(ctx, s.rows, w.Mutations[0].Key)
+	if err != nil {
+		return "", fmt.Errorf("read used codes: %w", err)
+	}
+	if spent[0].Exists() {
+		return "", ErrGranted
+	}
+	surplus, err := s.surplusGrants(ctx, who, app.ID)
+	if err != nil {
+		return "", err
+	}
+	w.Mutations = append(append(w.Mutations, surplus...), store.Mutation{
+		Key: schema.Grant(who.User, who.TokenID), Op: store.Put, Value: schema.Document(schema.GrantRecord{App: app, Generation: who.Generation}),
+	})
+	switch err := schema.WriteEverywhere(ctx, s.rows, w); {
+	case errors.Is(err, store.ErrExists):
+		return "", ErrGranted
+	case err != nil:
+		return "", fmt.Errorf("write grant: %w", err)
+	}
+	who.App, who.Scopes, who.Expires = app.ID, social.Scopes(strings.Join(app.Scopes, " ")), never
+	return issue(s.key, who), nil
+}
+
+// surplusGrants returns the removals of grants of earlier generations. If there is no room for
+// another grant, it also ends the oldest: one of the same app, if there is any.
+func (s *Service) surplusGrants(ctx context.Context, who social.Identity, app string) (ms []store.Mutation, _ error) {
+	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyGrant, who.User, "", false, maxGrants))
+	if err != nil {
+		return nil, fmt.Errorf("read grants: %w", err)
+	}
+	apps := make([]string, len(entries))
+	for i, e := range entries {
+		g, err := schema.DecodeDocument[schema.GrantRecord](e.Row)
+		if apps[i] = g.App.ID; err == nil && g.Generation < who.Generation {
+			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+	}
+	if len(entries)-len(ms) < maxGrants {
+		return ms, nil
+	}
+	oldest := entries[max(slices.Index(apps, app), 0)].Key
+	return []store.Mutation{{Key: oldest, Op: store.Remove}, {Key: schema.Revoked(who.User, schema.Other(oldest)), Op: store.Put}}, nil
+}
+
+// Claims returns what a token says, without checking whether it is still valid. Ok is false if the
+// cluster did not issue it.
+func (s *Service) Claims(token string) (who social.Identity, ok bool) {
+	t, err := s.opened(token)
+	if err != nil {
+		return who, false
+	}
+	return t.Identity, true
+}
+
+// Active reports whether the token of an identity would be accepted, apart from its expiry. It needs
+// User, TokenID, Generation and App.
+func (s *Service) Active(ctx context.Context, who social.Identity) (bool, error) {
+	good, err := s.stands(ctx, who)
+	if social.KindOf(err) == social.Unauthenticated {
+		return false, nil
+	}
+	return good, err
+}
+
+// CreateForApp is Create without a log-in: the caller grants access to the identity that it returns.
+// The e-mail address may be empty. Its owner can log in with it at once, and is sent a code that
+// confirms it.
+func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address string) (_ social.Identity, err error) {
+	if address != "" {
+		if address, err = addressOf(address); err != nil {
+			return social.Identity{}, err
+		}
+	}
+	n.Key = "" // a repeated sign-up would log in
+	session, err := s.Create(ctx, n)
+	if err != nil {
+		return social.Identity{}, err
+	}
+	who, _ := s.Claims(session.Token)
+	ms := []store.Mutation{{Key: schema.LogIn(who.User, who.TokenID), Op: store.Remove}}
+	if address != "" {
+		ms = append(ms, store.Mutation{Key: schema.Address(who.User, unconfirmed(address)), Op: store.Put})
+	}
+	if err := s.secure(ctx, who.User, ms, schema.Text(schema.FieldNewEmail, address)); err != nil {
+		return social.Identity{}, err
+	}
+	if address != "" && s.mail != nil && s.limitMail(ctx, "to "+strings.ToLower(address)) == nil {
+		if a, err := s.latest(ctx, who.User); err == nil {
+			_ = s.askToConfirm(ctx, a) // the owner can ask for another code
+		}
+	}
+	return social.Identity{User: who.User}, nil
+}
