@@ -76,7 +76,10 @@ var rules = map[string]rule{
 	"list-channel": {}, "publish": {body: `{"channel":"nobody-listens","message":"x"}`},
 
 	"vote": {id: "hidden", body: `{"choices":[0]}`}, "bookmark-post": {id: "hidden"}, "unbookmark-post": {id: "hidden"}, "pin-post": {id: "hidden"}, "unpin-post": {id: "hidden"},
-	"list-bookmarks": {}, "list-liked": {}, "list-pins": {}, "get-muted-words": {}, "mute-words": {user: others, body: `{"words":[]}`},
+	"get-posting-defaults": {}, "set-posting-defaults": {user: others, body: `{"sensitive":true}`},
+	"list-followed-tags": {}, "follow-tag": {}, "unfollow-tag": {},
+	"get-community": {}, "describe-community": {body: `{"rules":[" "]}`}, "set-community-picture": {body: "x"}, "remove-community-picture": {},
+	"list-bookmarks": {queries: []string{"", "?sort=saved"}}, "list-liked": {queries: []string{"", "?sort=saved"}}, "list-pins": {}, "get-muted-words": {}, "mute-words": {user: others, body: `{"words":[]}`},
 	"list-follow-requests": {}, "approve-follower": {user: others}, "decline-follower": {user: others}, "remove-follower": {user: others},
 	"list-channels": {}, "create-channel": {body: `{"title":" "}`}, "delete-channel": {}, "list-channel-members": {}, "add-channel-member": {user: "ada"}, "remove-channel-member": {user: "ada"},
 

@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"os"
+	"slices"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -14,6 +16,7 @@ import (
 type communityVerbs struct {
 	Show     rulesVerb    `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
 	Set      setRulesVerb `cmd:"" help:"Change who may sign up, and what new accounts may do."`
+	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact and picture."`
 	Block    filterVerb   `cmd:"" help:"Refuse texts with some words or links."`
 	Hold     filterVerb   `cmd:"" help:"Have moderators approve posts with some words or links."`
 	Allow    endRuleVerb  `cmd:"" help:"Remove a filter."`
@@ -87,6 +90,79 @@ func (v *setRulesVerb) Run(c *console) error {
 		}
 		return c.show(s, ruleRows(s))
 	})
+}
+
+type describeVerb struct {
+	staff       `embed:""`
+	Name        *string  `help:"The name of the community."`
+	Description *string  `placeholder:"TEXT" help:"What it is about. Apps use the first paragraph as a summary."`
+	Rule        []string `sep:"none" placeholder:"TEXT" help:"A rule; repeat the flag for each. Replaces all rules."`
+	Contact     *string  `placeholder:"ADDRESS" help:"How to reach the admins, usually an e-mail address."`
+	ContactUser *string  `placeholder:"USER" help:"The account to contact, as an id or @name."`
+	Picture     *string  `placeholder:"FILE" help:"A picture to upload."`
+}
+
+// Help implements kong.HelpProvider.
+func (describeVerb) Help() string {
+	return `Anyone can read these, in the console and in apps. An empty value clears one.
+
+  grapevine community describe --name "Tea Club" --contact admin@example.org --secret-file secret
+  grapevine community describe --rule "Be kind." --rule "No ads." --picture tea.jpg --secret-file secret`
+}
+
+func (v *describeVerb) Run(c *console) error {
+	return v.do(c, func(as *client.Client) error {
+		if err := v.change(c, as); err != nil {
+			return err
+		}
+		about, err := as.Community(c.ctx)
+		if err != nil {
+			return err
+		}
+		t := head("field", "value")
+		add := func(field, value string) {
+			if value != "" {
+				t.add(field, excerpt(value))
+			}
+		}
+		add("name", about.Name)
+		add("description", about.Description)
+		for _, rule := range about.Rules {
+			add("rule", rule)
+		}
+		add("contact", about.Contact)
+		add("contact-user", about.ContactUser)
+		if about.Picture != nil {
+			t.add("picture", about.Picture.URL)
+		}
+		return c.show(about, t)
+	})
+}
+
+// change applies the flags that were given.
+func (v *describeVerb) change(c *console, as *client.Client) error {
+	patch := social.CommunityPatch{Name: v.Name, Description: v.Description, Contact: v.Contact, ContactUser: v.ContactUser}
+	if v.Rule != nil {
+		patch.Rules = new(slices.DeleteFunc(v.Rule, func(rule string) bool { return rule == "" }))
+	}
+	if patch != (social.CommunityPatch{}) {
+		if _, err := as.DescribeCommunity(c.ctx, patch); err != nil {
+			return err
+		}
+	}
+	switch {
+	case v.Picture == nil:
+		return nil
+	case *v.Picture == "":
+		return as.RemoveCommunityPicture(c.ctx)
+	}
+	file, err := os.Open(*v.Picture)
+	if err != nil {
+		return fmt.Errorf("%w; give the path of a picture with --picture", err)
+	}
+	defer file.Close()
+	_, err = as.SetCommunityPicture(c.ctx, file)
+	return err
 }
 
 // filterVerb adds a filter that does what the verb is called.

@@ -165,6 +165,22 @@ func (c *Client) Liked(ctx context.Context, cut social.Cut) (social.Page[social.
 	return listPosts(ctx, c, "/v1/likes", cut, nil)
 }
 
+// LatestBookmarks is Bookmarks in the order in which they were made, the latest first.
+func (c *Client) LatestBookmarks(ctx context.Context, cut social.Cut) (social.Page[social.Post], error) {
+	return c.saved(ctx, "/v1/bookmarks", cut)
+}
+
+// LatestLiked is Liked in the order in which the likes were made, the latest first.
+func (c *Client) LatestLiked(ctx context.Context, cut social.Cut) (social.Page[social.Post], error) {
+	return c.saved(ctx, "/v1/likes", cut)
+}
+
+func (c *Client) saved(ctx context.Context, path string, cut social.Cut) (out social.Page[social.Post], err error) {
+	q := cutValues(cut)
+	q.Set("sort", "saved")
+	return out, c.call(ctx, "GET", path+"?"+q.Encode(), nil, &out)
+}
+
 // Pin pins a post of the client's account to its profile.
 func (c *Client) Pin(ctx context.Context, id string) error {
 	return c.call(ctx, "PUT", postPath(id)+"/pin", nil, nil)
@@ -178,4 +194,31 @@ func (c *Client) Unpin(ctx context.Context, id string) error {
 // Pins lists the posts that an account has pinned.
 func (c *Client) Pins(ctx context.Context, ref string) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, userPath(ref)+"/pins", social.Cut{}, nil)
+}
+
+// PostingDefaults returns the settings with which apps of the client's account start a new post.
+func (c *Client) PostingDefaults(ctx context.Context) (out social.PostingDefaults, err error) {
+	return out, c.call(ctx, "GET", userPath(Me)+"/posting-defaults", nil, &out)
+}
+
+// SetPostingDefaults changes them.
+func (c *Client) SetPostingDefaults(ctx context.Context, in social.PostingDefaultsPatch) (out social.PostingDefaults, err error) {
+	return out, c.call(ctx, "PATCH", userPath(Me)+"/posting-defaults", in, &out)
+}
+
+const followedTagsPath = "/v1/followed-tags"
+
+// FollowedTags lists the hashtags that the client's account follows, all on one page.
+func (c *Client) FollowedTags(ctx context.Context) (social.Page[social.FollowedTag], error) {
+	return list[social.FollowedTag](ctx, c, followedTagsPath, social.Cut{})
+}
+
+// FollowTag adds the public posts with a hashtag to the home timeline of the client's account.
+func (c *Client) FollowTag(ctx context.Context, tag string) error {
+	return c.call(ctx, "PUT", followedTagsPath+"/"+url.PathEscape(tag), nil, nil)
+}
+
+// UnfollowTag undoes FollowTag.
+func (c *Client) UnfollowTag(ctx context.Context, tag string) error {
+	return c.call(ctx, "DELETE", followedTagsPath+"/"+url.PathEscape(tag), nil, nil)
 }

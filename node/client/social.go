@@ -76,15 +76,16 @@ type NewPassword struct {
 type NewPost struct {
 	Text       string            `json:"text,omitempty" maxLength:"5000" doc:"May be left out if there are media."`
 	ReplyTo    string            `json:"reply_to,omitempty" maxLength:"26" doc:"The id of the post that this is a reply to."`
-	Visibility social.Visibility `json:"visibility,omitempty" enum:"public,followers,direct" doc:"Defaults to public."`
+	Visibility social.Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
 	Media      []string          `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The ids of what you uploaded with POST /v1/media: up to four pictures, or one video or sound."`
 	Key        string            `json:"-"`
 
 	ContentWarning string          `json:"content_warning,omitempty" maxLength:"500" doc:"What readers see until they ask for the rest."`
 	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is covered until readers ask for it."`
 	Poll           *social.NewPoll `json:"poll,omitempty"`
-	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The id of a public post to show below this one."`
+	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The id of a post to show below this one: a public post, or an unlisted one if this post is not public."`
 	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The readers of a direct post, each an id or @name. It reaches them and nobody else, whomever its text mentions and whatever it replies to. Left out, a direct post is for those whom its text mentions, and the people of the direct post that it replies to."`
+	Language       string          `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
 }
 
 // PostPatch is the body of PATCH /v1/posts/{id}.
@@ -94,6 +95,7 @@ type PostPatch struct {
 
 	ContentWarning *string `json:"content_warning,omitempty" maxLength:"500" doc:"Empty for none."`
 	Sensitive      *bool   `json:"sensitive,omitempty"`
+	Language       *string `json:"language,omitempty" maxLength:"35" doc:"Empty for none."`
 }
 
 // PublicPage is a page of the public timeline, with the number of partitions that

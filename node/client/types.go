@@ -40,6 +40,13 @@ type (
 	Preview     = social.Preview
 	Media       = social.Media
 	Visibility  = social.Visibility
+	FollowedTag = social.FollowedTag
+
+	PostingDefaults      = social.PostingDefaults
+	PostingDefaultsPatch = social.PostingDefaultsPatch
+	Community            = social.Community
+	CommunityPatch       = social.CommunityPatch
+
 	// Entity is a part of a post's text that leads somewhere.
 	Entity = text.Entity
 	// Thread is a post with what it answers and what answers it.
@@ -112,6 +119,7 @@ type (
 // The values of these types.
 const (
 	Public    = social.Public
+	Unlisted  = social.Unlisted
 	Followers = social.Followers
 	Direct    = social.Direct
 

@@ -278,6 +278,26 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			u, err := c.SetHeader(ctx, "@alice", strings.NewReader("f"))
 			return got(err, u.Bio == "header f")
 		},
+		"the community": func() error {
+			a, err1 := c.Community(ctx)
+			b, err2 := c.DescribeCommunity(ctx, social.CommunityPatch{Name: new("Tea")})
+			d, err3 := c.SetCommunityPicture(ctx, strings.NewReader("f"))
+			return got(errors.Join(err1, err2, err3, c.RemoveCommunityPicture(ctx)), a.Name+b.Name+d.Name == "TeaTeaTea")
+		},
+		"followed hashtags": func() error {
+			p, err := c.FollowedTags(ctx)
+			return got(errors.Join(err, c.FollowTag(ctx, "#tea"), c.UnfollowTag(ctx, "größe")), len(p.Items) == 1 && w.refs[0] == "größe")
+		},
+		"posting defaults": func() error {
+			a, err1 := c.PostingDefaults(ctx)
+			b, err2 := c.SetPostingDefaults(ctx, social.PostingDefaultsPatch{Sensitive: new(true)})
+			return got(errors.Join(err1, err2), a == b && a.Visibility == social.Unlisted)
+		},
+		"the latest likes and bookmarks": func() error {
+			likes, err1 := c.LatestLiked(ctx, cut)
+			bookmarks, err2 := c.LatestBookmarks(ctx, cut)
+			return got(errors.Join(err1, err2), likes.Next == "like" && bookmarks.Next == "bookmark")
+		},
 		"RemoveAvatar": func() error { return c.RemoveAvatar(ctx, "@alice") },
 		"RemoveHeader": func() error { return c.RemoveHeader(ctx, "@alice") },
 		"Preview": func() error {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"io"
 
 	"grapevine/services/social"
 	"grapevine/store"
@@ -58,6 +59,24 @@ func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut socia
 func (f fakePosts) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
 }
+func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, _ string, cut social.Cut) (social.Page[*social.Post], error) {
+	return social.Page[*social.Post]{Next: string(mark)}, f.do(ctx, who, cut)
+}
+func (f fakePosts) FollowTag(ctx context.Context, who social.Identity, tag string) error {
+	return f.named(tag).write(ctx, who)
+}
+func (f fakePosts) UnfollowTag(ctx context.Context, who social.Identity, tag string) error {
+	return f.named(tag).write(ctx, who)
+}
+func (f fakePosts) FollowedTags(ctx context.Context, who social.Identity) ([]string, error) {
+	return []string{"tea"}, f.do(ctx, who, social.Cut{})
+}
+func (f fakeUsers) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
+	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).do(ctx, who, social.Cut{})
+}
+func (f fakeUsers) SetPostingDefaults(ctx context.Context, who social.Identity, ref string, _ social.PostingDefaultsPatch) (social.PostingDefaults, error) {
+	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).write(ctx, who)
+}
 func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.named(ref).do(ctx, who, cut)
 }
@@ -97,6 +116,15 @@ func (f fakeModeration) Settings(ctx context.Context) (social.Settings, error) {
 }
 func (f fakeModeration) Configure(ctx context.Context, who social.Identity, in social.SettingsPatch) (social.Settings, error) {
 	return social.Settings{SignUp: social.SignUpOpen}, f.write(ctx, who)
+}
+func (f fakeModeration) Community(ctx context.Context) (social.Community, error) {
+	return social.Community{Name: "Tea"}, f.do(ctx, social.Identity{}, social.Cut{})
+}
+func (f fakeModeration) Describe(ctx context.Context, who social.Identity, _ social.CommunityPatch) (social.Community, error) {
+	return social.Community{Name: "Tea"}, f.write(ctx, who)
+}
+func (f fakeModeration) SetCommunityPicture(ctx context.Context, who social.Identity, _ io.Reader) (social.Community, error) {
+	return social.Community{Name: "Tea"}, f.write(ctx, who)
 }
 func (f fakeModeration) Filters(ctx context.Context, who social.Identity) ([]social.Filter, error) {
 	return nil, f.do(ctx, who, social.Cut{})

@@ -104,7 +104,7 @@ func (a *api) mediaRoutes() {
 // isMediaUpload reports whether the body of a request is a picture, video or sound.
 func isMediaUpload(r *http.Request) bool {
 	return r.Method == http.MethodPost && r.URL.Path == "/v1/media" ||
-		r.Method == http.MethodPut && (strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
+		r.Method == http.MethodPut && (r.URL.Path == communityPicturePath || strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
 }
 
 func (a *api) uploadMedia(x *exchange) error {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"io"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -26,6 +27,10 @@ type Moderation interface {
 
 	Settings(ctx context.Context) (social.Settings, error)
 	Configure(ctx context.Context, who social.Identity, in social.SettingsPatch) (social.Settings, error)
+	Community(ctx context.Context) (social.Community, error)
+	Describe(ctx context.Context, who social.Identity, in social.CommunityPatch) (social.Community, error)
+	// SetCommunityPicture removes the picture if file is nil.
+	SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error)
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)
 	AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error)
 	RemoveFilter(ctx context.Context, who social.Identity, id string) error

@@ -103,7 +103,7 @@ func (a *api) editPost(ctx context.Context, in *struct {
 	PostInput
 	Body client.PostPatch
 }) (*postReply, error) {
-	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive}
+	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive, Language: in.Body.Language}
 	if in.Body.Text != "" {
 		patch.Text = &in.Body.Text
 	}
@@ -122,7 +122,7 @@ const onReposts = "For a repost, this applies to the original post."
 func (a *api) markRoutes() {
 	a.mark(http.MethodPut, "like", "Like a post", a.Posts.Like)
 	a.mark(http.MethodDelete, "like", "Remove your like from a post", a.Posts.Unlike)
-	a.mark(http.MethodPut, "repost", "Repost a public post to your followers", a.Publishing.Repost)
+	a.mark(http.MethodPut, "repost", "Repost a public or unlisted post to your followers", a.Publishing.Repost)
 	a.mark(http.MethodDelete, "repost", "Remove your repost of a post", a.Posts.Unrepost)
 	register(a, account, huma.Operation{
 		OperationID: "vote", Method: http.MethodPut, Path: "/v1/posts/{id}/vote", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,
@@ -160,14 +160,46 @@ func (a *api) collectionRoutes() {
 			OperationID: id, Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Summary: summary + ", newest post first",
 		})
 	}
-	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), func(ctx context.Context, in *Paging) (*rawReply, error) {
-		return a.pageOfPosts(a.Posts.Bookmarks(ctx, viewer(ctx), in.cut()))
-	})
-	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you like"), func(ctx context.Context, in *Paging) (*rawReply, error) {
-		return a.pageOfPosts(a.Posts.Liked(ctx, viewer(ctx), in.cut()))
-	})
+	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), a.saved(social.MarkBookmark, a.Posts.Bookmarks))
+	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you like"), a.saved(social.MarkLike, a.Posts.Liked))
 	register(a, visitor, listing("list-pins", "/v1/users/{user}/pins", "List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
 		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, in.cut()))
+	})
+}
+
+// SavedInput is the input of the lists of likes and bookmarks.
+type SavedInput struct {
+	Paging
+	Sort string `query:"sort" enum:"posted,saved" default:"posted" doc:"posted: the newest post first. saved: what you liked or bookmarked last comes first. A cursor works only with the order that gave it."`
+}
+
+// saved returns the handler of a list of likes or bookmarks. byPost lists them by the time of the post.
+func (a *api) saved(mark social.MarkKind, byPost func(context.Context, social.Identity, social.Cut) (social.Page[*social.Post], error)) func(context.Context, *SavedInput) (*rawReply, error) {
+	return func(ctx context.Context, in *SavedInput) (*rawReply, error) {
+		if in.Sort == "saved" {
+			return a.pageOfPosts(a.Posts.Saved(ctx, viewer(ctx), mark, "", in.cut()))
+		}
+		return a.pageOfPosts(byPost(ctx, viewer(ctx), in.cut()))
+	}
+}
+
+func (a *api) postingDefaultsRoutes() {
+	const path = "/v1/users/{user}/posting-defaults"
+	register(a, account, huma.Operation{
+		OperationID: "get-posting-defaults", Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Errors: []int{http.StatusForbidden},
+		Summary:     "Get the visibility, language and sensitivity with which your apps start a new post",
+		Description: "Apps fill them in. POST /v1/posts itself does not apply them.",
+	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.PostingDefaults], error) {
+		return with(a.Users.PostingDefaults(ctx, viewer(ctx), in.User))
+	})
+	register(a, account, huma.Operation{
+		OperationID: "set-posting-defaults", Method: http.MethodPatch, Path: path, Tags: []string{"posts"},
+		Summary: "Change your defaults for new posts",
+	}, func(ctx context.Context, in *struct {
+		UserInput
+		Body social.PostingDefaultsPatch
+	}) (*bodyReply[social.PostingDefaults], error) {
+		return with(a.Users.SetPostingDefaults(ctx, viewer(ctx), in.User, in.Body))
 	})
 }
 

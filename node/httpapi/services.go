@@ -32,6 +32,8 @@ type Users interface {
 	Notices(ctx context.Context, who social.Identity) ([]social.Notice, error)
 	MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error)
 	MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error
+	PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error)
+	SetPostingDefaults(ctx context.Context, who social.Identity, ref string, patch social.PostingDefaultsPatch) (social.PostingDefaults, error)
 	Dismiss(ctx context.Context, who social.Identity, ref, notice string) error
 }
 
@@ -103,6 +105,11 @@ type Posts interface {
 	Unpin(ctx context.Context, who social.Identity, id string) error
 	Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error)
 	Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error)
+	// Saved lists likes or bookmarks by the time at which they were made.
+	Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, cut social.Cut) (social.Page[*social.Post], error)
+	FollowTag(ctx context.Context, who social.Identity, tag string) error
+	UnfollowTag(ctx context.Context, who social.Identity, tag string) error
+	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 	Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error)
 	Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[*social.Post], error)
 	History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error)

@@ -64,7 +64,7 @@ func (a *api) timelineRoutes() {
 	tags := []string{"timelines"}
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "home-timeline", Method: http.MethodGet, Path: "/v1/timelines/home", Tags: tags,
-		Summary: "List the posts of the accounts you follow, newest first", Description: directions,
+		Summary: "List the posts of the accounts and hashtags you follow, newest first", Description: directions,
 	}), func(ctx context.Context, in *PostFilter) (*rawReply, error) {
 		return a.pageOfPosts(a.Timelines.Home(ctx, viewer(ctx), in.filter(), in.cut()))
 	})
@@ -88,6 +88,39 @@ func (a *api) timelineRoutes() {
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
 		Summary: "List all public posts, without reposts, newest first", Description: directions,
 	}), a.publicTimeline)
+}
+
+// TagInput names a hashtag, in the path.
+type TagInput struct {
+	Tag string `path:"tag" maxLength:"65" doc:"A hashtag, with or without the #."`
+}
+
+func (a *api) followedTagRoutes() {
+	const path = "/v1/followed-tags"
+	tags := []string{"timelines"}
+	register(a, account, huma.Operation{
+		OperationID: "list-followed-tags", Method: http.MethodGet, Path: path, Tags: tags,
+		Summary: "List the hashtags you follow, alphabetically and on one page",
+	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.FollowedTag], error) {
+		names, err := a.Posts.FollowedTags(ctx, viewer(ctx))
+		followed := make([]social.FollowedTag, len(names))
+		for i, name := range names {
+			followed[i].Tag = name
+		}
+		return whole(followed, err)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "follow-tag", Method: http.MethodPut, Path: path + "/{tag}", Tags: tags, DefaultStatus: http.StatusNoContent,
+		Summary: "Follow a hashtag", Description: "Its public posts appear in your home timeline. You can follow up to 100 hashtags; nobody else sees which.",
+	}, func(ctx context.Context, in *TagInput) (*struct{}, error) {
+		return nil, a.Posts.FollowTag(ctx, viewer(ctx), in.Tag)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "unfollow-tag", Method: http.MethodDelete, Path: path + "/{tag}", Tags: tags, DefaultStatus: http.StatusNoContent,
+		Summary: "Unfollow a hashtag",
+	}, func(ctx context.Context, in *TagInput) (*struct{}, error) {
+		return nil, a.Posts.UnfollowTag(ctx, viewer(ctx), in.Tag)
+	})
 }
 
 func (a *api) publicTimeline(ctx context.Context, in *PostFilter) (*rawReply, error) {

@@ -79,6 +79,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	}
 	_, err := w.posts.Edit(ctx, ann, post, "#other @eve")
 	w.must(err)
+	w.must(w.posts.FollowTag(ctx, ann, "tag"))
 	w.listOf(ann, bob)
 	w.must(w.lists().Add(ctx, bob, bobsList, ann.User))
 	w.say(ann, "news")

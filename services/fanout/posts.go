@@ -46,7 +46,8 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 	}
 	if links.ReplyTo != "" {
 		ms = append(ms, store.Mutation{Key: schema.Reply(links.ReplyTo, id), Value: cause})
-		if audience.Visibility != social.Public {
+		// An earlier release takes an unlisted reply for a followers-only one, and may have marked it.
+		if !audience.Visibility.Open() || audience.Visibility == social.Unlisted && !listed {
 			ms = append(ms, store.Mutation{Key: schema.Uncounted(links.ReplyTo, id), Value: cause})
 		}
 	}

@@ -39,7 +39,7 @@ func countedRow(act store.Key, row crdt.Row) (store.Key, bool) {
 		return store.Key{}, false
 	}
 	audience, err := schema.DecodeAudience(row)
-	return schema.Reply(parent, schema.Other(act)), err == nil && audience.Visibility == social.Public
+	return schema.Reply(parent, schema.Other(act)), err == nil && audience.Visibility.Open()
 }
 
 // withholds reports whether an act is left out of counts. Lists show the likes and follows of a silenced

@@ -31,23 +31,34 @@ func (s *Service) SetPicture(ctx context.Context, who social.Identity, user soci
 	if err := owns(who, user); err != nil {
 		return user, err
 	}
+	m, err := s.uploadPicture(ctx, who.User, r, place.side)
+	if err != nil {
+		return user, err
+	}
+	return s.show(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
+}
+
+// UploadCommunityPicture stores a picture as wide as a header that belongs to no account. Like any
+// upload, it is deleted after a day unless something uses it.
+func (s *Service) UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error) {
+	return s.uploadPicture(ctx, social.Operators, r, Header.side)
+}
+
+// uploadPicture stores a picture, scaled down to at most side pixels each way.
+func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int) (social.Media, error) {
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := recognize(body)
 	if err == nil && played[kind] != "" {
 		err = social.InvalidField("file", "is %s, and must be a picture", kind)
 	}
 	if err != nil {
-		return user, err
+		return social.Media{}, err
 	}
-	p, err := s.picture(ctx, kind, body, place.side)
+	p, err := s.picture(ctx, kind, body, side)
 	if err != nil {
-		return user, err
+		return social.Media{}, err
 	}
-	m, err := s.keepPicture(ctx, schema.Medium{Owner: who.User}, p)
-	if err != nil {
-		return user, err
-	}
-	return s.show(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
+	return s.keepPicture(ctx, schema.Medium{Owner: owner}, p)
 }
 
 // SetPictureFrom is SetPicture with the content of something uploaded. Place is the name of one.

@@ -6,6 +6,8 @@ package moderation
 import (
 	"context"
 	"fmt"
+	"io"
+	"sync/atomic"
 	"time"
 
 	"grapevine/services/moderation/policy"
@@ -23,8 +25,9 @@ type Jobs interface {
 	Delete(ctx context.Context, who social.Identity, id string) error
 }
 
-// Media is what the service needs of services/media, which keeps the evidence of reports.
+// Media is what the service needs of services/media, which keeps the evidence of reports and the community's picture.
 type Media interface {
+	UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error)
 	Preserve(ctx context.Context, id, report string) (string, error)
 }
 
@@ -43,6 +46,8 @@ type Service struct {
 	// Mixed reports whether some node runs a build that would not respect what moderators do.
 	Mixed func() bool
 	Now   func() time.Time
+
+	community atomic.Pointer[social.Community] // as it was last read
 }
 
 // staff is somebody who may moderate.

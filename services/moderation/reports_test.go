@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/moderation"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -68,7 +69,7 @@ func TestNobodyFindsATraceOfReportsAboutThemselves(t *testing.T) {
 }
 
 // copier is a moderation.Media that names a copy after its original.
-type copier struct{}
+type copier struct{ moderation.Media }
 
 func (copier) Preserve(_ context.Context, id, _ string) (string, error) { return "copy of " + id, nil }
 

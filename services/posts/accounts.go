@@ -19,6 +19,7 @@ type account struct {
 	standing     social.Standing
 	unsearchable bool
 	staff        bool
+	followsTags  bool
 	muted        text.Phrases
 }
 
@@ -33,7 +34,7 @@ func accountOf(row crdt.Row) (account, error) {
 	words, err := schema.MutedWords(row)
 	return account{
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable),
-		staff: schema.IsSet(row, schema.FieldRole), muted: text.NewPhrases(words),
+		staff: schema.IsSet(row, schema.FieldRole), followsTags: schema.IsSet(row, schema.FieldFollowsTags), muted: text.NewPhrases(words),
 	}, err
 }
 

@@ -105,7 +105,7 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 	copies := make([]social.ArchivedPost, len(posts))
 	for i, p := range posts {
 		p.ReplyTo, p.Quote = here[p.ReplyTo].ID, here[p.Quote].ID
-		if here[posts[i].Quote].Visibility != social.Public {
+		if !quotable(here[posts[i].Quote].Visibility, p.Visibility) {
 			p.Quote = ""
 		}
 		copies[i] = p
@@ -368,6 +368,7 @@ func (b *batch) flush(ctx context.Context, rows store.Rows) error {
 func importation(p social.ArchivedPost, id, author string, media []social.Media, at time.Time) []store.Mutation {
 	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
 	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
+	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {
 		first.Text = p.OriginalText

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"grapevine/services/social"
 	"grapevine/store"
@@ -22,7 +23,7 @@ type Relations interface {
 }
 
 // hideBlocked clears the views of posts by authors with a block between them and the
-// viewer. While blocks cannot be read, the viewer sees all public posts and no others.
+// viewer. While blocks cannot be read, the viewer sees all public and unlisted posts and no others.
 func (s *Service) hideBlocked(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
@@ -36,7 +37,7 @@ func (s *Service) hideBlocked(ctx context.Context, viewer social.Identity, views
 		if v == nil || v.post.Author == viewer.User {
 			continue
 		}
-		if blocked[v.post.Author] || unknown && v.post.Visibility != social.Public {
+		if blocked[v.post.Author] || unknown && !v.post.Visibility.Open() {
 			views[i] = nil
 		}
 	}
@@ -112,8 +113,8 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 	return err
 }
 
-// hideStrangers clears posts by users whom the viewer does not follow. There is a home entry
-// for each direct post, so that those of somebody followed later are there, and an entry can
+// hideStrangers clears posts by users whom the viewer does not follow, unless they have a followed
+// hashtag. There is a home entry for each direct post, so that those of somebody followed later are there, and an entry can
 // outlive the follow if it was written on the other side of a network split.
 func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
@@ -127,12 +128,23 @@ func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, see
 	if errors.Is(err, store.ErrUnavailable) {
 		return nil
 	}
+	if err != nil {
+		return err
+	}
+	tags := sync.OnceValues(func() ([]string, error) { return optional(s.FollowedTags(ctx, viewer)) })
 	for i, v := range views {
-		if v != nil && v.post.Author != viewer.User && !follows[v.post.Author] {
+		if v == nil || v.post.Author == viewer.User || follows[v.post.Author] {
+			continue
+		}
+		followed, err := tags()
+		if err != nil {
+			return err
+		}
+		if !listedUnder(v.post, followed) {
 			seen[i] = resolved{}
 		}
 	}
-	return err
+	return nil
 }
 
 // authorsOf returns the distinct authors of posts, without the viewer.

@@ -15,7 +15,7 @@ func (s *Service) Bookmark(ctx context.Context, who social.Identity, id string) 
 	if err != nil {
 		return err
 	}
-	return s.mark(ctx, store.Mutation{Key: schema.Bookmarked(who.User, p.ID), Op: store.Put})
+	return s.markOnce(ctx, schema.Bookmarked(who.User, p.ID))
 }
 
 // Unbookmark removes a bookmark, as Unlike does a like.

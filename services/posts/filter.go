@@ -13,9 +13,9 @@ import (
 // the tag is folded.
 func (s *Service) Filter(ctx context.Context, f social.PostFilter) (social.PostFilter, error) {
 	if f.Tag != "" {
-		folded := social.FoldTag(f.Tag)
-		if folded == "" {
-			return f, social.InvalidField("tag", "must be letters, digits and _ of any script, not digits alone, at most %d", social.MaxTag)
+		folded, err := foldTag(f.Tag)
+		if err != nil {
+			return f, err
 		}
 		f.Tag = folded
 	}
@@ -105,6 +105,7 @@ func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []resol
 func passes(v resolved, f social.PostFilter) bool {
 	switch {
 	case f.Public && (v.post.Visibility != social.Public || v.original != nil),
+		f.Searchable && v.post.Visibility == social.Unlisted,
 		f.Author != "" && v.post.Author != f.Author,
 		f.Tag != "" && !slices.Contains(v.subject().post.Tags, f.Tag),
 		f.Replies != nil && *f.Replies && v.post.ReplyTo == "":

@@ -18,7 +18,12 @@ func (s *Service) Like(ctx context.Context, who social.Identity, id string) erro
 	if err != nil {
 		return err
 	}
-	err = s.mark(ctx, store.Mutation{Key: schema.Liked(who.User, p.ID), Op: store.Put, If: store.IfAbsent})
+	return s.markOnce(ctx, schema.Liked(who.User, p.ID))
+}
+
+// markOnce creates a row unless it exists, so that repeating a request keeps the time of the first.
+func (s *Service) markOnce(ctx context.Context, k store.Key) error {
+	err := s.mark(ctx, store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent})
 	if errors.Is(err, store.ErrExists) {
 		return nil
 	}

@@ -115,7 +115,7 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 	var authors []string // of followers-only posts
 	for i, v := range views {
 		switch {
-		case v == nil || v.post.Visibility == social.Public || v.post.Author == viewer.User:
+		case v == nil || v.post.Visibility.Open() || v.post.Author == viewer.User:
 		case v.post.Visibility == social.Followers && !viewer.Anonymous():
 			if !slices.Contains(authors, v.post.Author) {
 				authors = append(authors, v.post.Author)

@@ -13,15 +13,15 @@ import (
 	"grapevine/store"
 )
 
-// Repost shares a public post, or the original of a repost, with who's followers. A
+// Repost shares a public or unlisted post, or the original of a repost, with who's followers. A
 // repost is a post by who, recorded in a Reposted row. Repeating it has no effect.
 func (s *Service) Repost(ctx context.Context, who social.Identity, id string) error {
 	original, err := s.Subject(ctx, who, id)
 	if err != nil {
 		return err
 	}
-	if original.Visibility != social.Public {
-		return social.Errorf(social.Forbidden, "only public posts can be reposted")
+	if !original.Visibility.Open() {
+		return social.Errorf(social.Forbidden, "only public and unlisted posts can be reposted")
 	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)

@@ -64,7 +64,7 @@ func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all 
 		if v.view == nil || v.post.RepostOf == "" {
 			continue
 		}
-		if all[i].original = views[0]; views[0] == nil || views[0].post.Visibility != social.Public {
+		if all[i].original = views[0]; views[0] == nil || !views[0].post.Visibility.Open() {
 			all[i] = resolved{absent: absent[0]}
 		}
 		views, absent = views[1:], absent[1:]

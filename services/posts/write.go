@@ -85,16 +85,13 @@ func admit(who social.Identity, n *social.NewPost) error {
 		n.Visibility = social.Public
 	}
 	n.Text = text.Lines(n.Text)
-	return validate(*n)
+	var err error
+	n.Language, err = social.ParseLanguage(n.Language)
+	return cmp.Or(validate(*n), err)
 }
 
 func validate(n social.NewPost) error {
-	switch n.Visibility {
-	case social.Public, social.Followers, social.Direct:
-	default:
-		return social.InvalidField("visibility", "must be public, followers or direct")
-	}
-	if err := cmp.Or(validateTo(n), validateWarning(n.ContentWarning)); err != nil {
+	if err := cmp.Or(n.Visibility.Validate(), validateTo(n), validateWarning(n.ContentWarning)); err != nil {
 		return err
 	}
 	if n.Text == "" && len(n.Media) > 0 {
@@ -137,8 +134,8 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n social.New
 	}
 	if n.Quote != "" {
 		quoted, err := s.referred(ctx, who, "quote", n.Quote)
-		if err == nil && quoted.Visibility != social.Public {
-			err = social.InvalidField("quote", "must be a public post")
+		if err == nil && !quotable(quoted.Visibility, n.Visibility) {
+			err = social.InvalidField("quote", "must be a public post, or an unlisted one if your post is not public")
 		}
 		if err != nil {
 			return p, "", err
@@ -172,8 +169,14 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n social.New
 		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: n.ReplyTo, ReplyToAuthor: answered,
 		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: readers,
 		Tags: text.TagsOf(found), Entities: found, Media: media,
-		ContentWarning: n.ContentWarning, Sensitive: n.Sensitive, Poll: n.Poll.Poll(), Quote: n.Quote,
+		ContentWarning: n.ContentWarning, Sensitive: n.Sensitive, Poll: n.Poll.Poll(), Quote: n.Quote, Language: n.Language,
 	}, answered, nil
+}
+
+// quotable reports whether a post may be quoted by another. A public post would carry an unlisted
+// one into public timelines.
+func quotable(quoted, by social.Visibility) bool {
+	return quoted == social.Public || quoted == social.Unlisted && by != social.Public
 }
 
 // referred returns the post that a field names, which who must be able to see; for a repost, the
@@ -250,7 +253,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		edit, err = s.exchange(ctx, who, &p, *patch.Media, edit)
 	}
 	if err == nil {
-		err = cover(&p, patch, &edit[0])
+		err = cmp.Or(cover(&p, patch, &edit[0]), setLanguage(&p, patch.Language, &edit[0]))
 	}
 	if err == nil {
 		err = s.vet(ctx, p, false)
@@ -276,6 +279,15 @@ func cover(p *social.Post, patch social.PostPatch, m *store.Mutation) error {
 		p.ContentWarning, m.Fields = *patch.ContentWarning, append(m.Fields, schema.Text(schema.FieldWarning, *patch.ContentWarning))
 	}
 	return validateWarning(p.ContentWarning)
+}
+
+// setLanguage changes the language of p unless to is nil, and adds that to the mutation of its row.
+func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
+	if to != nil {
+		p.Language, err = social.ParseLanguage(*to)
+		m.Fields = append(m.Fields, schema.Text(schema.FieldLanguage, p.Language))
+	}
+	return err
 }
 
 // reword gives p another text, and returns the mutations for it. The first is of the post.

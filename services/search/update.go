@@ -93,7 +93,7 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 			}
 		default:
 			var p social.Post
-			if p, err = schema.DecodePost(e.Key.Sort, e.Row); err == nil && p.Visibility != social.Direct && p.RepostOf == "" {
+			if p, err = schema.DecodePost(e.Key.Sort, e.Row); err == nil && p.Visibility != social.Direct && p.Visibility != social.Unlisted && p.RepostOf == "" {
 				posts = append(posts, p)
 				continue
 			}

@@ -36,7 +36,7 @@ type BulkPost struct {
 	ID         string     `json:"id" minLength:"1" maxLength:"512" doc:"The id of the post at the source."`
 	Author     string     `json:"author" doc:"The id of an account at the source, or @name for one that is here."`
 	Text       string     `json:"text"`
-	Visibility Visibility `json:"visibility,omitempty" enum:"public,followers,direct" default:"public"`
+	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" default:"public"`
 	ReplyTo    string     `json:"reply_to,omitempty" doc:"The id of the answered post at the source, or here."`
 	CreatedAt  *time.Time `json:"created_at,omitempty" doc:"By default, when the line is read."`
 }

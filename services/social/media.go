@@ -33,6 +33,7 @@ type PostPatch struct {
 
 	ContentWarning *string
 	Sensitive      *bool
+	Language       *string // none when empty
 }
 
 // mediaPath is where the API serves media.

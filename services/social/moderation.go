@@ -95,6 +95,7 @@ const (
 	ActRole         Act = "role"
 	ActReset        Act = "reset"
 	ActSettings     Act = "settings"
+	ActCommunity    Act = "community"
 	ActAddFilter    Act = "add_filter"
 	ActRemoveFilter Act = "remove_filter"
 	ActInvite       Act = "invite"
@@ -114,7 +115,7 @@ type NewAction struct {
 // Action is an entry of the audit log. It stays for good.
 type Action struct {
 	ID            string    `json:"id"`
-	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, add_filter, remove_filter, invite, end_invite."`
+	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, invite, end_invite."`
 	CreatedAt     time.Time `json:"created_at"`
 	Moderator     string    `json:"moderator" doc:"The id of the account that did it, or operator."`
 	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its name at the time."`

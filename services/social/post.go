@@ -3,6 +3,8 @@ package social
 import (
 	"time"
 
+	"golang.org/x/text/language"
+
 	"grapevine/services/platform/text"
 )
 
@@ -12,9 +14,13 @@ type Visibility string
 // The visibilities of a post.
 const (
 	Public    Visibility = "public"    // everybody
+	Unlisted  Visibility = "unlisted"  // everybody, but left out of public timelines, search and trends
 	Followers Visibility = "followers" // the author and the author's followers
 	Direct    Visibility = "direct"    // the author and the users in Post.Mentions
 )
+
+// Open reports whether anyone may read a post with this visibility.
+func (v Visibility) Open() bool { return v == Public || v == Unlisted }
 
 // Post is a text by a user, which may be empty if there are Media, or, when RepostOf is not empty, a repost. Counts, Viewer, Quoted and
 // Reposted are set when a post is read, not in the reply to a write.
@@ -22,7 +28,7 @@ type Post struct {
 	ID         string     `json:"id"`
 	Author     string     `json:"author" doc:"The author's user id."`
 	Text       string     `json:"text"`
-	Visibility Visibility `json:"visibility" enum:"public,followers,direct"`
+	Visibility Visibility `json:"visibility" enum:"public,unlisted,followers,direct"`
 	CreatedAt  time.Time  `json:"created_at"`
 	EditedAt   *time.Time `json:"edited_at,omitempty"`
 	ImportedAt *time.Time `json:"imported_at,omitempty" doc:"When the post was imported; created_at is then the time given in the archive."`
@@ -34,6 +40,7 @@ type Post struct {
 	ContentWarning string `json:"content_warning,omitempty" doc:"Show this, and the rest only to a reader who asks for it."`
 	Sensitive      bool   `json:"sensitive,omitempty" doc:"The author or a moderator wants the post covered until the reader asks for it."`
 	Pinned         bool   `json:"pinned,omitempty" doc:"The author shows it at the top of the profile."`
+	Language       string `json:"language,omitempty" doc:"The language that the author gave, as a BCP 47 tag such as en or pt-BR."`
 
 	Entities      []text.Entity `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in their order and without overlaps. Places count characters (code points) of the text, not bytes or UTF-16 units. The part of an entity is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
 	ReplyTo       string        `json:"reply_to,omitempty" doc:"The id of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
@@ -62,6 +69,43 @@ type NewPost struct {
 	// To names the readers of a direct post, by id or @name. If it is nil, they are those whom
 	// the text mentions, and the people of the direct post that it replies to.
 	To []string `json:"to,omitzero"`
+	// Language is a BCP 47 tag, or empty if the author gives none.
+	Language string `json:"language,omitempty"`
+}
+
+// PostingDefaults are the settings with which an account's apps start a new post.
+type PostingDefaults struct {
+	Visibility Visibility `json:"visibility" enum:"public,unlisted,followers,direct"`
+	Language   string     `json:"language" doc:"A BCP 47 tag such as en or pt-BR. Empty for none."`
+	Sensitive  bool       `json:"sensitive"`
+}
+
+// PostingDefaultsPatch changes the PostingDefaults that are not nil.
+type PostingDefaultsPatch struct {
+	Visibility *Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct"`
+	Language   *string     `json:"language,omitempty" maxLength:"35" doc:"A BCP 47 tag such as en or pt-BR. Empty for none."`
+	Sensitive  *bool       `json:"sensitive,omitempty"`
+}
+
+// Validate returns an Invalid error unless v is one of the visibilities.
+func (v Visibility) Validate() error {
+	if !v.Open() && v != Followers && v != Direct {
+		return InvalidField("visibility", "must be public, unlisted, followers or direct")
+	}
+	return nil
+}
+
+// ParseLanguage returns a BCP 47 language tag in its standard spelling, or an Invalid error.
+// The empty string stays empty.
+func ParseLanguage(s string) (string, error) {
+	if s == "" {
+		return "", nil
+	}
+	tag, err := language.Raw.Parse(s)
+	if err != nil || len(s) > MaxLanguage {
+		return "", InvalidField("language", "must be a language code such as en or pt-BR")
+	}
+	return tag.String(), nil
 }
 
 // Texts returns all that the author has written in a post.
@@ -118,9 +162,9 @@ type PostFilter struct {
 	Public  bool      // only public posts, without reposts
 	Unmuted bool      // without posts of accounts, or with words, that the viewer mutes
 	// Followed selects what belongs in the viewer's home timeline: posts of accounts that
-	// the viewer follows, and the viewer's own.
+	// the viewer follows, the viewer's own, and public posts with a hashtag that the viewer follows.
 	Followed bool
-	// Searchable leaves out the posts of accounts that do not want to be found.
+	// Searchable leaves out unlisted posts, and the posts of accounts that do not want to be found.
 	Searchable bool
 }
 
@@ -143,4 +187,5 @@ const (
 	MaxPins     = 5 // of an account
 	MaxMentions = text.MaxNames
 	MaxKey      = 128
+	MaxLanguage = 35 // bytes
 )

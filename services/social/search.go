@@ -58,6 +58,14 @@ const (
 	MaxTags = text.MaxTags
 )
 
+// MaxFollowedTags bounds the hashtags that an account follows.
+const MaxFollowedTags = 100
+
+// FollowedTag is a hashtag whose public posts appear in an account's home timeline.
+type FollowedTag struct {
+	Tag string `json:"tag" doc:"Without #, and normalised for comparison."`
+}
+
 // FoldTag is text.FoldTag.
 func FoldTag(tag string) string { return text.FoldTag(tag) }
 

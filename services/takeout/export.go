@@ -61,6 +61,9 @@ func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, 
 	if err := s.exportVotes(ctx, out, who); err != nil {
 		return err
 	}
+	if err := s.exportPreferences(ctx, out, who); err != nil {
+		return err
+	}
 	if err := s.exportRelations(ctx, out, who); err != nil {
 		return err
 	}

@@ -197,6 +197,10 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 		}
 	case typeVote:
 		return im.vote(ctx, b)
+	case typeDefaults:
+		return im.postingDefaults(ctx, b)
+	case typeTag:
+		return im.followedTag(ctx, b)
 	case typeFollowing, typeFriend, typeBlock, typeMute:
 		return im.relate(ctx, l.Type, b)
 	case typeList:

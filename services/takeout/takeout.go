@@ -24,6 +24,8 @@ type Users interface {
 	Update(ctx context.Context, who social.Identity, ref string, patch social.UserPatch) (social.User, error)
 	MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error)
 	MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error
+	PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error)
+	SetPostingDefaults(ctx context.Context, who social.Identity, ref string, patch social.PostingDefaultsPatch) (social.PostingDefaults, error)
 }
 
 // Posts is what the service needs of services/posts.
@@ -36,6 +38,8 @@ type Posts interface {
 	ImportMark(ctx context.Context, mark social.MarkKind, who social.Identity, id string) error
 	ArchiveVotes(ctx context.Context, user, after string, limit int) (votes []social.ArchivedVote, last string, err error)
 	ImportVote(ctx context.Context, who social.Identity, vote social.ArchivedVote) error
+	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
+	FollowTag(ctx context.Context, who social.Identity, tag string) error
 }
 
 // Graph is what the service needs of services/graph.
@@ -91,6 +95,8 @@ const (
 	typePost      = "post"
 	typeEdit      = "edit" // after its post, latest first
 	typeVote      = "vote"
+	typeDefaults  = "posting-defaults"
+	typeTag       = "followed-tag"
 	typeFollowing = "following"
 	typeFollower  = "follower"
 	typeFriend    = "friend" // or an account that was asked to be one

@@ -240,6 +240,7 @@ func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	_, err := old.posts.Edit(t.Context(), ann, own.ID, "edited")
 	old.must(err)
 	old.must(old.posts.Like(t.Context(), ann, own.ID))
+	old.must(old.posts.FollowTag(t.Context(), ann, "tea"))
 	old.must(old.posts.Repost(t.Context(), ann, old.post(bob, social.NewPost{Text: "bob's"}).ID))
 	w.at = old.at.Add(time.Hour)
 	for _, name := range []string{"bob", "cyd", "dan"} {

@@ -96,6 +96,8 @@ func (s *Service) Invalidate(keys []store.Key) {
 			s.caches.merged.Drop(owner)
 		case schema.FamilyAuthorPost:
 			s.caches.authors.Drop(owner)
+		case schema.FamilyTagged:
+			s.caches.authors.Drop(tagMark + owner)
 		}
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"grapevine/services/platform/schema"
+	"grapevine/services/social"
 	"grapevine/store"
 )
 
@@ -32,6 +34,7 @@ const (
 // changes to them; otherwise they expire.
 type authorHead struct {
 	head
+	slot store.Slot
 	told bool
 	at   time.Time
 }
@@ -57,6 +60,38 @@ func (s *Service) home(ctx context.Context, reader, after string, older bool, li
 		return nil, err
 	}
 	return merge(append(lists, ids), older, limit), nil
+}
+
+// withTags merges the posts of the hashtags that who follows into entries of who's home timeline.
+func (s *Service) withTags(ctx context.Context, who social.Identity, ids []string, after string, older bool, limit int) ([]string, error) {
+	tags, err := s.posts.FollowedTags(ctx, who)
+	if len(tags) == 0 && (err == nil || errors.Is(err, store.ErrUnavailable)) {
+		return ids, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	sources := make([]string, len(tags))
+	for i, tag := range tags {
+		sources[i] = tagMark + tag
+	}
+	lists, err := s.byAuthors(ctx, who.User, sources, after, older, limit)
+	if err != nil {
+		return nil, err
+	}
+	return merge(append(lists, ids), older, limit), nil
+}
+
+// tagMark begins a hashtag where it takes the place of an author: its posts are read, cached and
+// merged in the same way.
+const tagMark = "#"
+
+// postsOf selects the posts of an author or a hashtag.
+func postsOf(source, after string, older bool, limit int) store.Range {
+	if tag, ok := strings.CutPrefix(source, tagMark); ok {
+		return schema.TaggedWith(tag, after, older, limit)
+	}
+	return schema.Of(schema.FamilyAuthorPost, source, after, older, limit)
 }
 
 // mergedInto returns the authors whose posts are merged into a reader's home timeline. It
@@ -132,7 +167,7 @@ func (s *Service) byAuthors(ctx context.Context, viewer string, authors []string
 // authors who read their own posts, never get stale ones.
 func (s *Service) known(ctx context.Context, viewer, author string) (authorHead, bool) {
 	h, ok := s.caches.authors.Get(author)
-	if !ok || h.told && s.current(ctx, schema.User(author).Slot) {
+	if !ok || h.told && s.current(ctx, h.slot) {
 		return h, ok
 	}
 	r := store.RequestOf(ctx)
@@ -144,18 +179,19 @@ func (s *Service) known(ctx context.Context, viewer, author string) (authorHead,
 // caches them for all readers.
 func (s *Service) byAuthor(ctx context.Context, author string, learn bool, after string, older bool, limit int) ([]string, error) {
 	if learn {
-		drops, told, now := s.caches.authors.Drops(author), s.current(ctx, schema.User(author).Slot), s.now()
-		ids, err := s.scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, headPosts))
+		newest := postsOf(author, "", true, headPosts)
+		drops, told, now := s.caches.authors.Drops(author), s.current(ctx, newest.Slot), s.now()
+		ids, err := s.scan(ctx, newest)
 		if err != nil {
 			return nil, err
 		}
 		h := head{ids, headPosts}
-		s.caches.authors.Put(author, authorHead{h, told, now}, drops)
+		s.caches.authors.Put(author, authorHead{h, newest.Slot, told, now}, drops)
 		if ids, ok := h.page(after, older, limit); ok {
 			return ids, nil
 		}
 	}
-	return s.scan(ctx, schema.Of(schema.FamilyAuthorPost, author, after, older, limit))
+	return s.scan(ctx, postsOf(author, after, older, limit))
 }
 
 // merge returns the first ids of sorted lists, without duplicates: newest first when

@@ -27,6 +27,8 @@ type Posts interface {
 	// Select returns posts in a slice as long as ids. It returns nil for a post
 	// that does not exist, that the viewer may not see, or that the filter excludes.
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
+	// FollowedTags returns the hashtags that who follows.
+	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
 
 // Config is what the service needs.
@@ -77,14 +79,19 @@ func New(cfg Config) (*Service, error) {
 	return &Service{rows: cfg.Rows, posts: cfg.Posts, current: cfg.Current, now: cfg.Now, caches: kept}, nil
 }
 
-// Home lists the posts of the accounts that who follows, and who's own.
+// Home lists the posts of the accounts that who follows, who's own, and the public posts
+// with hashtags that who follows.
 func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
 	}
 	f.Followed = true
 	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
-		return s.home(ctx, who.User, after, older, limit)
+		ids, err := s.home(ctx, who.User, after, older, limit)
+		if err != nil {
+			return nil, err
+		}
+		return s.withTags(ctx, who, ids, after, older, limit)
 	})
 }
 

@@ -54,7 +54,7 @@ var all = []*Table{
 			{Name: "id", Kind: Text, Doc: "Ids sort by time."},
 			owner("author_id"),
 			{Name: "text", Kind: Text, Doc: "The present text."},
-			{Name: "visibility", Kind: Text, Doc: "public, followers or direct."},
+			{Name: "visibility", Kind: Text, Doc: "public, unlisted, followers or direct."},
 			{Name: "reply_to_id", Kind: Text, Optional: true, Doc: "The post that this one answers, which may be deleted."},
 			created("When it was posted."),
 			{Name: "edited_at", Kind: Time, Optional: true},
@@ -63,11 +63,12 @@ var all = []*Table{
 			{Name: "content_warning", Kind: Text, Optional: true},
 			{Name: "sensitive", Kind: Boolean, Optional: true, Doc: "Whether the author or a moderator wants the post covered."},
 			{Name: "pinned", Kind: Boolean, Optional: true, Doc: "Whether the author shows it at the top of the profile."},
+			{Name: "language", Kind: Text, Optional: true, Doc: "The BCP 47 tag that the author gave."},
 		},
 		Indexes: []string{"author_id", "created_at", "reply_to_id", "quote_id"},
 		rows: of(func(p *social.Post) [][]any {
 			return one(p.ID, p.Author, p.Text, string(p.Visibility), optional(p.ReplyTo), p.CreatedAt, when(p.EditedAt), when(p.ImportedAt),
-				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned)
+				optional(p.Quote), optional(p.ContentWarning), p.Sensitive, p.Pinned, optional(p.Language))
 		}),
 	},
 	{

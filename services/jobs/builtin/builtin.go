@@ -74,7 +74,9 @@ func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.N
 	if err != nil && !errors.Is(err, social.ErrReview) {
 		return n, err
 	}
-	if n.To != nil && s.Upgrading() { // it would ignore To, and deliver to those whom the text mentions
+	// An earlier release would refuse an unlisted post when it is due. It would ignore To, and deliver
+	// to those whom the text mentions.
+	if (n.To != nil || n.Visibility == social.Unlisted) && s.Upgrading() {
 		return n, social.ErrUpgrading
 	}
 	return n, nil

@@ -32,6 +32,7 @@ const (
 	FamilyMentioned        store.Family = 26
 	FamilyEdit             store.Family = 27
 	FamilyUncounted        store.Family = 28
+	FamilyFollowedTag      store.Family = 29
 	FamilyAgreed           store.Family = 30
 	FamilyAsked            store.Family = 31
 	FamilyEnded            store.Family = 32
@@ -181,6 +182,7 @@ var kinds = [256]Kind{
 	FamilyHighFollower: {"broad author", "user", from(FamilyFollower), withAccount, everyOwner, stays, plain, 2},
 	FamilyMerged:       {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, leader, stays, plain, 2},
 	FamilyTagged:       {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, stays, plain, 1},
+	FamilyFollowedTag:  {"followed hashtags", "user/tag", source, withAccount, leader, imported, private, 4},
 	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, stays, plain, 1},
 	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 1},
 	FamilyUncounted:    {"replies that are not counted", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 2},

@@ -23,6 +23,11 @@ const (
 	FieldSilenced  uint8 = 12
 	FieldSuspended uint8 = 13 // the id of the action
 	FieldPending   uint8 = 14
+
+	FieldDefaultVisibility uint8 = 20
+	FieldDefaultLanguage   uint8 = 21
+	FieldDefaultSensitive  uint8 = 22
+	FieldFollowsTags       uint8 = 23 // the account has followed a hashtag at some time
 )
 
 // The fields of a credential row besides FieldUsername, which is there because the row
@@ -71,6 +76,8 @@ const (
 	FieldPoll          uint8 = 8
 	FieldQuote         uint8 = 9
 	FieldPinned        uint8 = 10
+	FieldUnlisted      uint8 = 11 // of an author post row, too: see visibilityNumber
+	FieldLanguage      uint8 = 12
 	FieldMediaDuration uint8 = 15 // of its video or sound
 	FieldRepostOf      uint8 = 20
 	FieldImported      uint8 = 32
@@ -167,6 +174,8 @@ var fields = map[store.Family]map[uint8]string{
 		FieldSignedUp: "sign-up repeated", FieldHeader: "header", FieldProfile: "fields of the profile",
 		FieldLocked: "locked", FieldUnsearchable: "unsearchable", FieldMutedWords: "muted words",
 		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "waits for approval",
+		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
+		FieldFollowsTags: "follows hashtags",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
@@ -182,10 +191,12 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyPost: {
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned",
+		FieldUnlisted: "unlisted", FieldLanguage: "language",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions"},
 	FamilyAuthorPost: {
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the answered post",
+		FieldUnlisted: "unlisted",
 	},
 	FamilyList: {FieldTitle: "title"},
 	FamilyWebhook: {

@@ -93,6 +93,16 @@ func Noticing(a social.Action, excerpt string) store.Mutation {
 // Setting is the key of one of social.Settings. All settings and filters lie in one slot.
 func Setting(name string) store.Key { return pair(FamilySetting, social.Operators, name) }
 
+// community stands in keys for the owner of the community's description. It lies in the slot of
+// social.Operators, with the settings and the community's picture.
+var community = social.DerivedID(0, time.UnixMilli(0), "community")
+
+// CommunityPart is the key of one member of social.Community. Its value is a Document with that member alone.
+func CommunityPart(name string) store.Key { return pair(FamilySetting, community, name) }
+
+// CommunityParts selects all rows of CommunityPart.
+func CommunityParts() store.Range { return Of(FamilySetting, community, "", false, social.MaxPage) }
+
 // Filter is the key of a filter.
 func Filter(id string) store.Key { return pair(FamilyFilter, social.Operators, id) }
 

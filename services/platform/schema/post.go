@@ -53,6 +53,14 @@ func TaggedWith(tag, after string, reverse bool, limit int) store.Range {
 	return ofIn(tagSlot(tag), FamilyTagged, tag, after, reverse, limit)
 }
 
+// FollowedTag is the key of the fact that a user follows a hashtag, which must be folded.
+func FollowedTag(user, tag string) store.Key { return pair(FamilyFollowedTag, user, tag) }
+
+// FollowedTags selects the hashtags that a user follows. Concurrent requests can exceed the limit a little.
+func FollowedTags(user string) store.Range {
+	return Of(FamilyFollowedTag, user, "", false, 2*social.MaxFollowedTags)
+}
+
 func tagSlot(tag string) store.Slot { return store.Slot(uint16(xxh3.HashString("tag\x00" + tag))) }
 
 // Mentioned is the key of the fact that a post mentions a user.
@@ -83,6 +91,9 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	m := store.Mutation{Key: AuthorPost(p.Author, p.ID), Op: store.Put, Value: EncodeAudience(p)}
 	if p.Visibility == social.Public && len(p.Tags) > 0 {
 		m.Fields = append(m.Fields, store.FieldValue{ID: FieldTags, Value: EncodeTexts(text.ListedAs(p.Text, p.Tags))})
+	}
+	if p.Visibility == social.Unlisted {
+		m.Fields = append(m.Fields, Flag(FieldUnlisted, true))
 	}
 	if len(p.Mentions) > 0 {
 		m.Fields = append(m.Fields, store.FieldValue{ID: FieldMentions, Value: EncodeTexts(p.Mentions)})
@@ -185,7 +196,13 @@ type editRecord struct {
 // visibilities are the numbers of social's visibilities on disk.
 var visibilities = [...]social.Visibility{1: social.Public, 2: social.Followers, 3: social.Direct}
 
+// visibilityNumber returns the number of a visibility in a record. An unlisted post is stored as a
+// followers-only post with FieldUnlisted. Releases that do not know the field then keep it out of
+// public lists and deliver it to followers, whereas an unknown number would fail their whole page.
 func visibilityNumber(v social.Visibility) uint8 {
+	if v == social.Unlisted {
+		v = social.Followers
+	}
 	for n, known := range visibilities {
 		if n > 0 && known == v {
 			return uint8(n)
@@ -199,6 +216,15 @@ func visibility(n uint8) (social.Visibility, error) {
 		return "", fmt.Errorf("%w: visibility %d", ErrMalformed, n)
 	}
 	return visibilities[n], nil
+}
+
+// visibilityOf returns the visibility of a post or author post row whose record has the number n.
+func visibilityOf(row crdt.Row, n uint8) (social.Visibility, error) {
+	v, err := visibility(n)
+	if v == social.Followers && IsSet(row, FieldUnlisted) {
+		v = social.Unlisted
+	}
+	return v, err
 }
 
 // EncodePost returns the birth value of a post row. The id and the time are in the
@@ -221,7 +247,7 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
 	}
 	p := social.Post{ID: id, Author: rec.Author, Text: rec.Text, ReplyTo: rec.ReplyTo, CreatedAt: social.TimeOf(id), Mentions: rec.Mentions}
-	if p.Visibility, err = visibility(rec.Visibility); err != nil {
+	if p.Visibility, err = visibilityOf(row, rec.Visibility); err != nil {
 		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
 	}
 	if f, ok := row.Field(FieldEdit); ok {
@@ -261,7 +287,10 @@ func Extras(p social.Post) (fields []store.FieldValue) {
 	if p.Poll != nil {
 		fields = append(fields, store.FieldValue{ID: FieldPoll, Value: Document(p.Poll)})
 	}
-	for _, f := range []store.FieldValue{Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote)} {
+	for _, f := range []store.FieldValue{
+		Text(FieldWarning, p.ContentWarning), Flag(FieldSensitive, p.Sensitive), Text(FieldQuote, p.Quote),
+		Flag(FieldUnlisted, p.Visibility == social.Unlisted), Text(FieldLanguage, p.Language),
+	} {
 		if len(f.Value) > 0 {
 			fields = append(fields, f)
 		}
@@ -274,7 +303,7 @@ func decodeExtras(p *social.Post, row crdt.Row) (err error) {
 		return nil
 	}
 	p.ContentWarning, p.Quote, p.Pinned = TextOf(row, FieldWarning), TextOf(row, FieldQuote), IsSet(row, FieldPinned)
-	p.Sensitive = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked)
+	p.Sensitive, p.Language = IsSet(row, FieldSensitive) || IsSet(row, FieldMarked), TextOf(row, FieldLanguage)
 	if f, ok := row.Field(FieldMedia); ok {
 		if p.Media, err = decodeMedia(f.Value, TextOf(row, FieldMediaDuration)); err != nil {
 			return fmt.Errorf("media of post %s: %w", p.ID, err)
@@ -363,6 +392,6 @@ func DecodeAudience(row crdt.Row) (Audience, error) {
 	if err := decode(value, &rec, &rec.Version, audienceVersion); err != nil {
 		return Audience{}, fmt.Errorf("audience: %w", err)
 	}
-	v, err := visibility(rec.Visibility)
+	v, err := visibilityOf(row, rec.Visibility)
 	return Audience{Visibility: v, Mentions: rec.Mentions}, err
 }

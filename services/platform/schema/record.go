@@ -71,11 +71,17 @@ func Document(v any) []byte { return must(json.Marshal(v)) }
 
 // DecodeDocument reads a row whose value is a Document.
 func DecodeDocument[T any](row crdt.Row) (v T, err error) {
+	err = DecodeDocumentInto(row, &v)
+	return v, err
+}
+
+// DecodeDocumentInto sets the members of v that the Document of a row has, and leaves the others.
+func DecodeDocumentInto(row crdt.Row, v any) error {
 	value, err := birthValue(row)
 	if err != nil {
-		return v, err
+		return err
 	}
-	return v, decodeDocument(value, &v)
+	return decodeDocument(value, v)
 }
 
 func decodeDocument(value []byte, v any) error {

@@ -1,0 +1,153 @@
+package moderation
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// communityPatience is how long Community waits for an owner before it answers from memory.
+const communityPatience = time.Second
+
+// Community returns the description of the community, which everybody may read. If no owner
+// answers, it returns the last one that this node has read. Callers must not modify it.
+func (s *Service) Community(ctx context.Context) (social.Community, error) {
+	last := s.community.Load()
+	if last == nil {
+		return s.readCommunity(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, communityPatience)
+	defer cancel()
+	if c, err := s.readCommunity(ctx); err == nil {
+		return c, nil
+	}
+	return *last, nil
+}
+
+func (s *Service) readCommunity(ctx context.Context) (social.Community, error) {
+	c := social.Community{Rules: []string{}}
+	entries, err := s.Rows.Scan(ctx, schema.CommunityParts())
+	if err != nil {
+		return c, fmt.Errorf("read the description of the community: %w", err)
+	}
+	for _, e := range entries {
+		if err := schema.DecodeDocumentInto(e.Row, &c); err != nil {
+			return c, err
+		}
+	}
+	c.Name = cmp.Or(c.Name, social.DefaultCommunityName)
+	s.community.Store(&c)
+	return c, nil
+}
+
+// communityChange collects changes to members of social.Community. Each is a row, so that the
+// sides of a network split can change different ones.
+type communityChange struct {
+	members   []string
+	mutations []store.Mutation
+}
+
+func (c *communityChange) set(member string, value any) {
+	c.members = append(c.members, member)
+	c.mutations = append(c.mutations, store.Mutation{Key: schema.CommunityPart(member), Op: store.Put, Value: schema.Document(map[string]any{member: value})})
+}
+
+func (c *communityChange) setText(member string, value *string) {
+	if value != nil {
+		c.set(member, tidy(*value))
+	}
+}
+
+func tidy(s string) string { return strings.TrimSpace(text.Lines(s)) }
+
+// Describe changes the description of the community, as an admin, and returns all of it.
+func (s *Service) Describe(ctx context.Context, who social.Identity, patch social.CommunityPatch) (social.Community, error) {
+	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err != nil {
+		return social.Community{}, err
+	}
+	var change communityChange
+	change.setText("name", patch.Name)
+	change.setText("description", patch.Description)
+	change.setText("contact", patch.Contact)
+	if patch.Rules != nil {
+		rules, err := tidyRules(*patch.Rules)
+		if err != nil {
+			return social.Community{}, err
+		}
+		change.set("rules", rules)
+	}
+	if patch.ContactUser != nil {
+		id, err := s.contactUser(ctx, *patch.ContactUser)
+		if err != nil {
+			return social.Community{}, err
+		}
+		change.set("contact_user", id)
+	}
+	return s.changeCommunity(ctx, by, change)
+}
+
+func tidyRules(rules []string) ([]string, error) {
+	tidied := make([]string, len(rules))
+	for i, rule := range rules {
+		if tidied[i] = tidy(rule); !text.Seen(rule) || utf8.RuneCountInString(tidied[i]) > social.MaxRule {
+			return nil, social.InvalidField(fmt.Sprintf("rules[%d]", i), "must have 1 to %d characters", social.MaxRule)
+		}
+	}
+	return tidied, nil
+}
+
+// contactUser returns the id of the account that ref names, and "" for an empty ref.
+func (s *Service) contactUser(ctx context.Context, ref string) (string, error) {
+	if ref == "" {
+		return "", nil
+	}
+	id, err := s.Users.Resolve(ctx, ref)
+	if social.KindOf(err) == social.NotFound {
+		err = social.InvalidField("contact_user", "there is no account %.40q; give an id, or a username with an @ before it", ref)
+	}
+	return id, err
+}
+
+// SetCommunityPicture replaces the community's picture, as an admin. A nil file removes it.
+func (s *Service) SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error) {
+	by, err := s.staff(ctx, who, social.RoleAdmin)
+	if err != nil {
+		return social.Community{}, err
+	}
+	var change communityChange
+	var picture *social.Media
+	if file != nil {
+		m, err := s.Media.UploadCommunityPicture(ctx, file)
+		if err != nil {
+			return social.Community{}, err
+		}
+		picture, change.mutations = &m, schema.UseMedia(schema.ProfilePicture(social.Operators, m.ID))
+	}
+	// There is more than one to delete if two admins set a picture at the same time.
+	former, err := s.Rows.Scan(ctx, schema.Of(schema.FamilyProfilePicture, social.Operators, "", false, social.MaxPage))
+	if err != nil {
+		return social.Community{}, fmt.Errorf("list pictures of the community: %w", err)
+	}
+	for _, e := range former {
+		change.mutations = append(change.mutations, schema.EndMedia(e.Key)...)
+	}
+	change.set("picture", picture)
+	return s.changeCommunity(ctx, by, change)
+}
+
+func (s *Service) changeCommunity(ctx context.Context, by staff, c communityChange) (social.Community, error) {
+	if err := s.commit(ctx, s.entry(by, social.ActCommunity, social.Operators, strings.Join(c.members, ", ")), c.mutations...); err != nil {
+		return social.Community{}, err
+	}
+	return s.readCommunity(ctx)
+}

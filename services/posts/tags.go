@@ -1,0 +1,70 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// FollowTag adds the public posts with a hashtag to who's home timeline. Repeating it has no
+// effect. It fails with Conflict beyond social.MaxFollowedTags.
+func (s *Service) FollowTag(ctx context.Context, who social.Identity, tag string) error {
+	tag, err := foldTag(tag)
+	if err != nil {
+		return err
+	}
+	followed, err := s.FollowedTags(ctx, who)
+	if err != nil {
+		return err
+	}
+	if len(followed) >= social.MaxFollowedTags && !slices.Contains(followed, tag) {
+		return social.Errorf(social.Conflict, "you follow %d hashtags; unfollow one first", len(followed))
+	}
+	return schema.Behind(s.mark(ctx,
+		schema.Set(schema.User(who.User), schema.Flag(schema.FieldFollowsTags, true)),
+		store.Mutation{Key: schema.FollowedTag(who.User, tag), Op: store.Put}))
+}
+
+// UnfollowTag undoes FollowTag. It does nothing if who does not follow the hashtag.
+func (s *Service) UnfollowTag(ctx context.Context, who social.Identity, tag string) error {
+	tag, err := foldTag(tag)
+	if err != nil {
+		return err
+	}
+	return s.mark(ctx, store.Mutation{Key: schema.FollowedTag(who.User, tag), Op: store.Remove})
+}
+
+// FollowedTags returns the hashtags that who follows, folded and sorted. For an account that has
+// never followed one, the cached account row is enough.
+func (s *Service) FollowedTags(ctx context.Context, who social.Identity) ([]string, error) {
+	if who.Anonymous() {
+		return nil, nil
+	}
+	self, err := s.accounts(ctx, who.User)
+	if err != nil || !self[0].followsTags {
+		return nil, err
+	}
+	entries, err := s.rows.Scan(ctx, schema.FollowedTags(who.User))
+	if err != nil {
+		return nil, fmt.Errorf("list followed hashtags of %s: %w", who.User, err)
+	}
+	return schema.Others(entries), nil
+}
+
+// listedUnder reports whether the timeline of one of the hashtags has a post.
+func listedUnder(p social.Post, tags []string) bool {
+	return p.Visibility == social.Public && slices.ContainsFunc(p.Tags, func(tag string) bool { return slices.Contains(tags, tag) })
+}
+
+// foldTag returns a hashtag in the form in which it is compared, or an Invalid error.
+func foldTag(tag string) (string, error) {
+	folded := social.FoldTag(tag)
+	if folded == "" {
+		return "", social.InvalidField("tag", "must be letters, digits and _ of any script, not digits alone, at most %d", social.MaxTag)
+	}
+	return folded, nil
+}

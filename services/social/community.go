@@ -1,0 +1,26 @@
+package social
+
+// Community describes a cluster to its visitors. An admin sets it.
+type Community struct {
+	Name        string   `json:"name" doc:"Grapevine, until an admin sets a name."`
+	Description string   `json:"description" doc:"Plain text. Apps use the first paragraph as a summary."`
+	Rules       []string `json:"rules" nullable:"false" doc:"Plain text, in the admin's order."`
+	Contact     string   `json:"contact" doc:"How to reach the admins, usually an e-mail address."`
+	ContactUser string   `json:"contact_user,omitempty" doc:"The id of the account to contact. It may have been deleted since."`
+	Picture     *Media   `json:"picture,omitempty"`
+}
+
+// CommunityPatch changes the members of the Community that are not nil. An empty value clears one.
+type CommunityPatch struct {
+	Name        *string   `json:"name,omitempty" maxLength:"64"`
+	Description *string   `json:"description,omitempty" maxLength:"5000"`
+	Rules       *[]string `json:"rules,omitempty" maxItems:"30" nullable:"false" doc:"Replaces all rules. Each has at most 500 characters."`
+	Contact     *string   `json:"contact,omitempty" maxLength:"254"`
+	ContactUser *string   `json:"contact_user,omitempty" maxLength:"64" doc:"A user id or @name."`
+}
+
+// DefaultCommunityName is the name of a community whose admin has not set one.
+const DefaultCommunityName = "Grapevine"
+
+// MaxRule bounds the characters of a community's rule.
+const MaxRule = 500

@@ -1,0 +1,66 @@
+package takeout
+
+import (
+	"context"
+	"encoding/json"
+
+	"grapevine/services/social"
+)
+
+type (
+	defaultsLine struct {
+		Type string `json:"type"`
+		social.PostingDefaults
+	}
+	tagLine struct {
+		Type string `json:"type"`
+		social.FollowedTag
+	}
+)
+
+// exportPreferences writes the defaults for posting, if the account has changed them, and the followed hashtags.
+func (s *Service) exportPreferences(ctx context.Context, out *writer, who social.Identity) error {
+	defaults, err := s.users.PostingDefaults(ctx, who, who.User)
+	if err == nil && defaults != (social.PostingDefaults{Visibility: social.Public}) {
+		err = out.line(defaultsLine{typeDefaults, defaults})
+	}
+	if err != nil {
+		return err
+	}
+	return exportPages(ctx, out, func(ctx context.Context, _ social.Cut) (page social.Page[string], err error) {
+		page.Items, err = s.posts.FollowedTags(ctx, who)
+		return page, err
+	}, func(tag string) any { return tagLine{typeTag, social.FollowedTag{Tag: tag}} })
+}
+
+func (im *importing) postingDefaults(ctx context.Context, b []byte) error {
+	return takeOne(im, typeDefaults, b, func(patch social.PostingDefaultsPatch) error {
+		_, err := im.users.SetPostingDefaults(ctx, im.who, im.who.User, patch)
+		return err
+	})
+}
+
+func (im *importing) followedTag(ctx context.Context, b []byte) error {
+	return takeOne(im, typeTag, b, func(l social.FollowedTag) error {
+		err := im.posts.FollowTag(ctx, im.who, l.Tag)
+		if err == nil {
+			im.done.Tags++
+		}
+		return err
+	})
+}
+
+// takeOne decodes a line and applies it. A line that is malformed or refused is skipped.
+func takeOne[L any](im *importing, kind string, b []byte, apply func(L) error) error {
+	var l L
+	if json.Unmarshal(b, &l) != nil {
+		im.skip(kind, social.SkipMalformed, "", im.line)
+		return nil
+	}
+	err := apply(l)
+	reason, failed := refused(err, social.SkipInvalid)
+	if reason != "" {
+		im.skip(kind, reason, err.Error(), im.line)
+	}
+	return failed
+}

@@ -1,0 +1,51 @@
+package users
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// PostingDefaults returns the settings with which the apps of who, whom ref must name, start a new post.
+func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
+	if _, err := s.own(ctx, who, ref); err != nil {
+		return social.PostingDefaults{}, err
+	}
+	row, err := s.rows.Get(ctx, schema.User(who.User))
+	if err != nil {
+		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, schema.Behind(err))
+	}
+	return social.PostingDefaults{
+		Visibility: cmp.Or(social.Visibility(schema.TextOf(row, schema.FieldDefaultVisibility)), social.Public),
+		Language:   schema.TextOf(row, schema.FieldDefaultLanguage),
+		Sensitive:  schema.IsSet(row, schema.FieldDefaultSensitive),
+	}, nil
+}
+
+// SetPostingDefaults changes those settings, and returns them all. Each merges independently.
+func (s *Service) SetPostingDefaults(ctx context.Context, who social.Identity, ref string, patch social.PostingDefaultsPatch) (social.PostingDefaults, error) {
+	d, err := s.PostingDefaults(ctx, who, ref)
+	if err != nil {
+		return d, err
+	}
+	var fields []store.FieldValue
+	if patch.Visibility != nil {
+		d.Visibility, fields = *patch.Visibility, append(fields, schema.Text(schema.FieldDefaultVisibility, string(*patch.Visibility)))
+	}
+	if patch.Language != nil {
+		d.Language, err = social.ParseLanguage(*patch.Language)
+		fields = append(fields, schema.Text(schema.FieldDefaultLanguage, d.Language))
+	}
+	if patch.Sensitive != nil {
+		d.Sensitive, fields = *patch.Sensitive, append(fields, schema.Flag(schema.FieldDefaultSensitive, *patch.Sensitive))
+	}
+	if err := cmp.Or(err, d.Visibility.Validate()); err != nil {
+		return social.PostingDefaults{}, err
+	}
+	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Set(schema.User(who.User), fields...)}})
+	return d, schema.Behind(err)
+}
