@@ -189,7 +189,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	gw, err := gateway.New(gateway.Config{
 		Users: accounts, OperatorToken: n.deps.Secret.OperatorToken(), MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
-		Log: n.log, Tracer: n.tracer, Metrics: metrics,
+		Cluster: &gateway.Cluster{Transport: n.deps.Transport, Homes: n.startHomes(), AccountOf: accounts.AccountOf, Draining: n.draining.Load},
+		Log:     n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {
 		return err
@@ -242,7 +243,16 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return err
 	}
 	n.handler = apps.Before(v1)
+	n.parts.add("forwarded requests", gw.AcceptForwarded(n.handler))
 	return nil
+}
+
+func (n *Node) startHomes() *routing.Homes {
+	homes := routing.NewHomes(routing.HomesConfig{
+		Transport: n.deps.Transport, Members: n.deps.Members, Router: n.deps.Router, Ring: n.store.Ring, Zone: n.cfg.Zone,
+	})
+	n.parts.add("the home nodes of accounts", until(homes.Run))
+	return homes
 }
 
 func (n *Node) openStore(metrics prometheus.Registerer) error {

@@ -73,6 +73,7 @@ type Need struct {
 type written struct {
 	partition Partition
 	Need
+	own bool // of this call, and not only of the token that it resumed
 }
 
 // maxSession bounds the entries of a session token, one per partition and coordinator.
@@ -137,7 +138,7 @@ func (r *Request) Record(receipt Receipt) {
 	}
 	if !receipt.Dot.IsZero() {
 		at := causal.Range{First: receipt.Dot.Seq, Last: receipt.Dot.Seq}
-		r.see(written{receipt.Partition, Need{receipt.Dot.Replica, at}})
+		r.see(written{receipt.Partition, Need{receipt.Dot.Replica, at}, true})
 	}
 }
 
@@ -147,7 +148,7 @@ func (r *Request) see(w written) {
 	r.session = slices.DeleteFunc(r.session, func(o written) bool {
 		same := o.partition == w.partition && o.Replica == w.Replica
 		if same {
-			w.First, w.Last = min(w.First, o.First), max(w.Last, o.Last)
+			w.First, w.Last, w.own = min(w.First, o.First), max(w.Last, o.Last), w.own || o.own
 		}
 		return same
 	})
@@ -188,8 +189,28 @@ const sessionVersion = 2
 func (r *Request) Token() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	b := []byte{sessionVersion}
+	return tokenOf(r.session)
+}
+
+// Written returns a token of the partitions that this call has written to, or "" if there are none.
+func (r *Request) Written() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var own []written
 	for _, w := range r.session {
+		if w.own {
+			own = append(own, w)
+		}
+	}
+	if own == nil {
+		return ""
+	}
+	return tokenOf(own)
+}
+
+func tokenOf(session []written) string {
+	b := []byte{sessionVersion}
+	for _, w := range session {
 		b = binary.BigEndian.AppendUint16(b, uint16(w.partition))
 		b = causal.AppendDot(b, causal.Dot{Replica: w.Replica, Seq: w.Last})
 		b = binary.AppendUvarint(b, w.Last-w.First)
@@ -222,7 +243,7 @@ func (r *Request) Resume(token string) error {
 		if n <= 0 || span >= dot.Seq {
 			return ErrSession
 		}
-		r.see(written{p, Need{dot.Replica, causal.Range{First: dot.Seq - span, Last: dot.Seq}}})
+		r.see(written{p, Need{dot.Replica, causal.Range{First: dot.Seq - span, Last: dot.Seq}}, false})
 		b = rest[n:]
 	}
 	return nil

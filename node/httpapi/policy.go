@@ -28,6 +28,10 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	if r.Body != http.NoBody && !isUpload(r) && a.hasRoute(r) {
 		p.MaxBody = MaxBody
 	}
+	if len(forwarded) > 0 {
+		_, pattern := a.mux.Handler(r)
+		p.Forward = forwarded[pattern]
+	}
 	if !strings.HasPrefix(path, "/v1/cluster/") {
 		p.CORS = &cors
 	}
@@ -39,6 +43,11 @@ func (a *api) Policy(r *http.Request) gateway.Policy {
 	}
 	return p
 }
+
+// forwarded has the patterns of the routes that an account's home node serves, such as
+// "GET /v1/timelines/home". Clients of /v1 send session tokens, so a route belongs here only if
+// that node's caches save more than the extra hop costs.
+var forwarded = map[string]bool{}
 
 var cors = gateway.CORS{
 	RequestHeaders: strings.Join([]string{

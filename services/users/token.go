@@ -173,6 +173,16 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	return t.Identity, nil
 }
 
+// AccountOf returns the id of the account that a token was issued to, or "". It reads no rows,
+// so the token may no longer be valid.
+func (s *Service) AccountOf(token string) string {
+	t, err := s.opened(token)
+	if err != nil {
+		return ""
+	}
+	return t.User
+}
+
 // opened returns a decrypted token, from the cache if possible.
 func (s *Service) opened(token string) (*openedToken, error) {
 	hash := sha256.Sum256([]byte(token))

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"math"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -51,7 +50,7 @@ func (x *Exchange) admit() (leave func(), err error) {
 	if who == "" {
 		who = x.ClientAddress()
 	}
-	pool, writes := x.gateway.admission, x.Request.Method != http.MethodGet && x.Request.Method != http.MethodHead
+	pool, writes := x.gateway.admission, !x.reads()
 	if x.policy.LongPoll > 0 {
 		pool, writes = x.gateway.longPolls, false // there are no reads to reserve places for
 	}
@@ -64,7 +63,7 @@ func (x *Exchange) admit() (leave func(), err error) {
 	}
 	began := time.Now()
 	return func() {
-		slow := x.policy.Slow || x.policy.LongPoll > 0 || x.store.Durability != store.Default || x.store.Consistency != store.One
+		slow := x.policy.Slow || x.relayed || x.policy.LongPoll > 0 || x.store.Durability != store.Default || x.store.Consistency != store.One
 		now := time.Now()
 		pool.leave(who, now.Sub(began), !slow, now)
 	}, nil

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"net/http"
 	"runtime/debug"
 	"strconv"
@@ -31,22 +32,26 @@ type Exchange struct {
 	store   store.Request // the client's options for the store, and the results
 	span    *trace.Span   // nil without tracing
 	body    []byte
-	account string // whose session the request's writes belong to, if known
+	account string   // whose session the request's writes belong to, if known
+	arrival *arrival // nil unless another node has forwarded the request
 
 	status  int   // 0 until the header is written
 	written int64 // bytes of the reply's body
 	unread  bool  // a part of the request's body may still come
 	paced   bool  // the reply has a deadline for each write instead of one for the whole
+	relayed bool  // the reply is another node's
 }
 
 // serve takes a request through all steps.
 func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	cfg := &x.gateway.cfg
 	x.w, x.Request, x.client, x.start = w, r, r.Context(), time.Now()
-	x.store.ID, x.store.Brief = requestID(r), !x.policy.Stream && x.policy.LongPoll == 0
+	x.store.ID, x.store.Brief = x.requestID(), !x.policy.Stream && x.policy.LongPoll == 0
 	ctx, cancel := context.WithTimeout(r.Context(), cfg.Timeout+x.policy.LongPoll)
 	defer cancel()
-	ctx, x.span = cfg.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.ID())
+	if _, traced := trace.Of(ctx); !traced { // or the forwarding call has a span
+		ctx, x.span = cfg.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.ID())
+	}
 	x.Request = r.WithContext(ratelimit.WithClient(store.WithRequest(ctx, &x.store), x.ClientAddress()))
 	defer x.finish()
 
@@ -61,21 +66,42 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := x.bufferBody(); err != nil {
-		x.Fail(err)
+		x.refuse(err)
 		return
 	}
 	leave, err := x.admit()
 	if err != nil {
-		x.Fail(err)
+		x.refuse(err)
 		return
 	}
 	defer leave()
+	if x.findAccount(); x.forward() {
+		return
+	}
+	x.recallSession()
 	x.front.Serve(x)
 }
 
+// refuse fails a request that the front has not seen. If it was forwarded and this node has no
+// place for it, the sender tries another.
+func (x *Exchange) refuse(err error) {
+	if e, ok := errors.AsType[*Error](err); ok && e.Class == Overloaded && x.arrival != nil {
+		x.arrival.failure = declined("the node is busy")
+	}
+	x.Fail(err)
+}
+
+// reads reports whether the request's method changes nothing.
+func (x *Exchange) reads() bool {
+	return x.Request.Method == http.MethodGet || x.Request.Method == http.MethodHead
+}
+
 // requestID returns the client's request id if it is safe to log, or else a new one.
-func requestID(r *http.Request) string {
-	id := r.Header.Get(client.HeaderRequestID)
+func (x *Exchange) requestID() string {
+	id := x.Request.Header.Get(client.HeaderRequestID)
+	if x.arrival != nil {
+		id = x.arrival.request.ID
+	}
 	if id == "" || len(id) > store.MaxRequestID || strings.ContainsFunc(id, func(c rune) bool { return c <= ' ' || c > '~' || c == '"' }) {
 		return rand.Text()
 	}
@@ -118,6 +144,7 @@ func (x *Exchange) Header() http.Header { return x.w.Header() }
 func (x *Exchange) WriteHeader(status int) {
 	if x.status == 0 {
 		x.status = status
+		x.shareSession()
 		x.Header().Set(client.HeaderSession, x.store.Token())
 		if copies, wrote := x.store.Copies(); wrote {
 			x.Header().Set(client.HeaderCopies, strconv.Itoa(copies))
@@ -154,7 +181,12 @@ func (x *Exchange) finish() {
 	}
 	x.setFinalDeadlines()
 	x.observe(time.Since(x.start))
-	if p != nil && begun {
+	switch {
+	case x.arrival != nil && p != nil && begun:
+		x.arrival.failure = http.ErrAbortHandler
+	case x.arrival != nil:
+		x.arrival.reply.Pattern = x.Request.Pattern
+	case p != nil && begun:
 		panic(http.ErrAbortHandler) // a cut connection shows the client that the reply is incomplete
 	}
 }

@@ -1,6 +1,7 @@
 // Package gateway does for every HTTP API of a node what does not depend on the API:
 // request ids, session tokens, authentication, admission, deadlines, trusted proxies,
-// CORS, compression, logs, metrics and traces. It knows no paths and no format of replies.
+// forwarding to an account's home node, CORS, compression, logs, metrics and traces. It knows
+// no paths and no format of replies.
 // An API is a Front, which says how each request is treated, serves it, and renders errors.
 package gateway
 
@@ -48,6 +49,8 @@ type Config struct {
 	Timeout time.Duration
 	// TrustedProxies are the networks of proxies whose forwarding headers are believed.
 	TrustedProxies []netip.Prefix
+	// Cluster may be nil; then every request is served where it arrives.
+	Cluster *Cluster
 	// Log receives requests and errors; nil means slog.Default(). Queries, headers and bodies
 	// are never logged.
 	Log *slog.Logger
@@ -114,6 +117,7 @@ type Gateway struct {
 	durations *prometheus.HistogramVec
 	slowLog   *rate.Limiter
 	compress  func(http.Handler) http.HandlerFunc
+	forwarder *forwarder // nil without Config.Cluster
 }
 
 // New returns a Gateway. It fails if its metrics are already registered.
@@ -130,10 +134,17 @@ func New(cfg Config) (*Gateway, error) {
 		bodies: semaphore.NewWeighted(int64(cfg.MaxInFlight)), durations: newDurations(),
 		slowLog: rate.NewLimiter(slowLines, slowLines), compress: compress,
 	}
+	collectors := []prometheus.Collector{g.durations, g.admission}
+	if cfg.Cluster != nil {
+		if g.forwarder, err = newForwarder(*cfg.Cluster); err != nil {
+			return nil, err
+		}
+		collectors = append(collectors, g.forwarder.counts)
+	}
 	if cfg.Metrics == nil {
 		return g, nil
 	}
-	for _, c := range []prometheus.Collector{g.durations, g.admission} {
+	for _, c := range collectors {
 		if err := cfg.Metrics.Register(c); err != nil {
 			return nil, fmt.Errorf("gateway: register metrics: %w", err)
 		}
@@ -145,6 +156,7 @@ func New(cfg Config) (*Gateway, error) {
 func (g *Gateway) Mount(f Front) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		x := &Exchange{gateway: g, front: f, policy: f.Policy(r)}
+		x.arrival, _ = r.Context().Value(arrivalKey{}).(*arrival)
 		if x.policy.Compress && r.Method == http.MethodGet {
 			g.compress(http.HandlerFunc(x.serve))(w, r)
 			return

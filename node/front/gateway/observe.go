@@ -38,7 +38,9 @@ func (x *Exchange) observe(took time.Duration) {
 	g, route, method := x.gateway, x.Route(), methodLabel(x.Request.Method)
 	level := slog.LevelDebug
 	if open := x.policy.LongPoll > 0 || x.policy.Stream && x.status < 300; !open { // or the client chose the duration
-		g.durations.WithLabelValues(route, method, strconv.Itoa(x.status/100)+"xx").Observe(took.Seconds())
+		if x.arrival == nil { // or the node that forwarded it counts it
+			g.durations.WithLabelValues(route, method, strconv.Itoa(x.status/100)+"xx").Observe(took.Seconds())
+		}
 		if took >= slowRequest && g.slowLog.Allow() {
 			level = slog.LevelInfo
 		}

@@ -94,6 +94,9 @@ func parseHop(s string) netip.Addr {
 // ClientAddress returns the key by which clients are told apart: the IPv4 address, or the
 // /64 network in IPv6, where one client has many addresses.
 func (x *Exchange) ClientAddress() string {
+	if x.arrival != nil {
+		return x.arrival.request.Client
+	}
 	addr := clientOf(x.Request, x.gateway.cfg.TrustedProxies)
 	if !addr.IsValid() {
 		return x.Request.RemoteAddr

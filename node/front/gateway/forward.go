@@ -1,0 +1,259 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+	"sync"
+
+	"github.com/fxamacker/cbor/v2"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+const (
+	protoForward = "gateway/forward"
+	// maxForwardedBody bounds the body of a request that is forwarded, in bytes.
+	maxForwardedBody = 256 << 10
+	// codeDeclined is the error of a node that has not begun to serve a forwarded request.
+	codeDeclined = "declined"
+)
+
+// Homes finds and calls the nodes that serve an account. routing.Homes documents it.
+type Homes interface {
+	Of(account string) (order, homes []p2p.NodeID, settled bool)
+	Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error)
+}
+
+// Cluster is what Policy.Forward needs. All fields are required.
+type Cluster struct {
+	Transport p2p.Transport
+	Homes     Homes
+	// AccountOf returns the account that a token was issued to, or "". It reads no rows.
+	AccountOf func(token string) string
+	// Draining reports whether the node is about to stop, and so takes no forwarded requests.
+	Draining func() bool
+}
+
+// forwardedRequest is a client's request on its way to the account's home node.
+type forwardedRequest struct {
+	Method     string      `cbor:"1,keyasint"`
+	Target     string      `cbor:"2,keyasint"` // path and query
+	Host       string      `cbor:"3,keyasint"`
+	Header     http.Header `cbor:"4,keyasint"`
+	Body       []byte      `cbor:"5,keyasint,omitempty"`
+	TLS        bool        `cbor:"6,keyasint,omitempty"`
+	RemoteAddr string      `cbor:"7,keyasint"`
+	Client     string      `cbor:"8,keyasint"` // Exchange.ClientAddress
+	ID         string      `cbor:"9,keyasint"`
+	// Unsettled means that the sender has recently chosen another node for the account.
+	Unsettled bool `cbor:"10,keyasint,omitempty"`
+}
+
+// forwardedReply is the reply to a forwardedRequest.
+type forwardedReply struct {
+	Status  int         `cbor:"1,keyasint"`
+	Header  http.Header `cbor:"2,keyasint"`
+	Body    []byte      `cbor:"3,keyasint,omitempty"`
+	Pattern string      `cbor:"4,keyasint,omitempty"` // of the route, for the sender's metrics
+}
+
+// forwarder is the part of a Gateway that talks to other nodes.
+type forwarder struct {
+	Cluster
+	self     p2p.NodeID
+	decoder  cbor.DecMode
+	sessions sessions
+	counts   *prometheus.CounterVec
+
+	mu      sync.Mutex
+	closed  bool
+	serving sync.WaitGroup // forwarded requests
+}
+
+func newForwarder(c Cluster) (*forwarder, error) {
+	decoder, err := cbor.DecOptions{UTF8: cbor.UTF8DecodeInvalid}.DecMode() // headers may have any bytes
+	if err != nil {
+		return nil, fmt.Errorf("gateway: set up forwarding: %w", err)
+	}
+	counts := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "grapevine_http_forwards_total",
+		Help: "Requests for an account's home node: sent (and answered), received (and served), failed (and served by another node), or lost (with an unknown outcome).",
+	}, []string{"outcome"})
+	return &forwarder{Cluster: c, self: c.Transport.Self(), decoder: decoder, counts: counts}, nil
+}
+
+// AcceptForwarded serves the requests that other nodes forward with h, which must lead to the
+// mounted fronts. The returned function ends that, and waits for the requests in progress.
+// It needs Config.Cluster.
+func (g *Gateway) AcceptForwarded(h http.Handler) (stop func() error) {
+	f := g.forwarder
+	f.Transport.Handle(protoSession, f.answerSession)
+	f.Transport.Handle(protoForward, func(ctx context.Context, _ p2p.NodeID, message []byte) ([]byte, error) {
+		if !f.enter() {
+			return nil, declined("the node is stopping")
+		}
+		defer f.serving.Done()
+		return f.receive(ctx, h, message)
+	})
+	return func() error {
+		f.mu.Lock()
+		f.closed = true
+		f.mu.Unlock()
+		f.serving.Wait()
+		return nil
+	}
+}
+
+func (f *forwarder) enter() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.closed || f.Draining() {
+		return false
+	}
+	f.serving.Add(1)
+	return true
+}
+
+func declined(why string) error { return &p2p.RemoteError{Code: codeDeclined, Message: why} }
+
+// findAccount notes the account of the request's token, if the policy asks for forwarding.
+func (x *Exchange) findAccount() {
+	if f := x.gateway.forwarder; f != nil && x.policy.Forward && x.HasCredentials() {
+		x.account = f.AccountOf(x.bearer())
+	}
+}
+
+// forward has the request served by the first owner that takes it, unless this node comes
+// before that. It reports whether the request has been answered.
+func (x *Exchange) forward() bool {
+	f, r := x.gateway.forwarder, x.Request
+	if x.account == "" || x.arrival != nil || !x.portable() {
+		return false
+	}
+	order, _, settled := f.Homes.Of(x.account)
+	if len(order) == 0 || order[0] == f.self {
+		return false
+	}
+	message, err := cbor.Marshal(forwardedRequest{
+		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
+		RemoteAddr: r.RemoteAddr, Client: x.ClientAddress(), ID: x.ID(), Unsettled: !settled,
+	})
+	if err != nil {
+		return false
+	}
+	repeatable := x.reads() || faulty(forwardTwice)
+	for _, node := range order {
+		if node == f.self || r.Context().Err() != nil {
+			break
+		}
+		answer, err := f.Homes.Call(r.Context(), node, protoForward, message, repeatable)
+		var reply forwardedReply
+		if err == nil && f.decoder.Unmarshal(answer, &reply) == nil && reply.Status >= 200 && reply.Status < 600 {
+			f.counts.WithLabelValues("sent").Inc()
+			x.relay(&reply)
+			return true
+		}
+		if !repeatable && !notBegun(err) {
+			f.counts.WithLabelValues("lost").Inc()
+			x.Fail(store.ErrUncertain)
+			return true
+		}
+		f.counts.WithLabelValues("failed").Inc()
+	}
+	return false
+}
+
+// portable reports whether a request and its reply fit into one message each.
+func (x *Exchange) portable() bool {
+	whole := !x.unread || x.Request.ContentLength == 0
+	return whole && len(x.body) <= maxForwardedBody && !x.policy.Local && !x.policy.Stream && x.policy.LongPoll == 0
+}
+
+// notBegun reports whether a call that ended with err has certainly had no effect.
+func notBegun(err error) bool {
+	if remote, ok := errors.AsType[*p2p.RemoteError](err); ok {
+		return remote.Code == codeDeclined || remote.Code == p2p.CodeUnsupported
+	}
+	return !errors.Is(err, p2p.ErrLost) && (errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, p2p.ErrOverloaded) || errors.Is(err, p2p.ErrTooLarge))
+}
+
+// relay passes another node's reply to the client.
+func (x *Exchange) relay(reply *forwardedReply) {
+	maps.Copy(x.Header(), reply.Header)
+	x.Request.Pattern, x.status, x.relayed = reply.Pattern, reply.Status, true
+	if len(reply.Body) > 0 {
+		x.Header().Set("Content-Length", strconv.Itoa(len(reply.Body)))
+	}
+	x.w.WriteHeader(reply.Status)
+	_, _ = x.Write(reply.Body) // the client may have gone
+}
+
+// arrival is a forwarded request on the node that serves it, and the http.ResponseWriter that
+// collects its reply.
+type arrival struct {
+	request forwardedRequest
+	reply   forwardedReply
+	failure error // if not nil, it is sent instead of the reply
+}
+
+type arrivalKey struct{}
+
+// receive serves a forwarded request.
+func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte) ([]byte, error) {
+	a := &arrival{reply: forwardedReply{Header: http.Header{}}}
+	in := &a.request
+	if err := f.decoder.Unmarshal(message, in); err != nil {
+		return nil, declined("the request is malformed")
+	}
+	target, err := url.ParseRequestURI(in.Target)
+	if err != nil || in.Header == nil {
+		return nil, declined("the request is malformed")
+	}
+	r := &http.Request{
+		Method: in.Method, URL: target, RequestURI: in.Target, Host: in.Host, Header: in.Header, RemoteAddr: in.RemoteAddr,
+		Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Body: http.NoBody, ContentLength: int64(len(in.Body)),
+	}
+	if len(in.Body) > 0 {
+		r.Body = io.NopCloser(bytes.NewReader(in.Body))
+	}
+	if in.TLS {
+		r.TLS = &tls.ConnectionState{HandshakeComplete: true}
+	}
+	h.ServeHTTP(a, r.WithContext(context.WithValue(ctx, arrivalKey{}, a)))
+	if a.failure != nil {
+		return nil, a.failure
+	}
+	f.counts.WithLabelValues("received").Inc()
+	return cbor.Marshal(&a.reply)
+}
+
+// Header implements http.ResponseWriter.
+func (a *arrival) Header() http.Header { return a.reply.Header }
+
+// WriteHeader implements http.ResponseWriter.
+func (a *arrival) WriteHeader(status int) {
+	if a.reply.Status == 0 {
+		a.reply.Status = status
+	}
+}
+
+// Write implements http.ResponseWriter.
+func (a *arrival) Write(b []byte) (int, error) {
+	a.WriteHeader(http.StatusOK)
+	if len(a.reply.Body)+len(b) > p2p.MaxMessage {
+		a.failure = p2p.ErrTooLarge
+		return 0, a.failure
+	}
+	a.reply.Body = append(a.reply.Body, b...)
+	return len(b), nil
+}

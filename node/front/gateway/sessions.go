@@ -1,0 +1,158 @@
+package gateway
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+const (
+	protoSession = "gateway/session"
+	// A write is remembered for between one and two times sessionTime. Every reachable owner has
+	// it long before that, and a write that was lost must not hold up its account for ever.
+	sessionTime = 30 * time.Second
+	// maxSessions bounds the accounts of one generation of sessions, which have up to 16 entries
+	// of some 20 bytes each.
+	maxSessions = 1 << 16
+)
+
+// sessions remembers the recent writes of accounts, as session tokens. It keeps two
+// generations, and drops the older when the younger is full or sessionTime old.
+type sessions struct {
+	mu         sync.Mutex
+	young, old map[string]string
+	born       time.Time // of young
+}
+
+// age starts a new generation if it is due. The caller holds the mutex.
+func (s *sessions) age() {
+	switch age := time.Since(s.born); {
+	case age >= 2*sessionTime:
+		s.old, s.young, s.born = nil, map[string]string{}, time.Now()
+	case age >= sessionTime:
+		s.old, s.young, s.born = s.young, map[string]string{}, s.born.Add(sessionTime)
+	case len(s.young) >= maxSessions:
+		s.old, s.young, s.born = s.young, map[string]string{}, time.Now()
+	}
+}
+
+// add remembers the writes that a token names.
+func (s *sessions) add(account, token string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.age()
+	if before := s.young[account]; before != "" {
+		var both store.Request
+		resume(&both, before, token)
+		token = both.Token()
+	}
+	s.young[account] = token
+}
+
+// of returns the tokens of an account, the older first. Either may be empty.
+func (s *sessions) of(account string) [2]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.age()
+	return [2]string{s.old[account], s.young[account]}
+}
+
+func resume(r *store.Request, tokens ...string) {
+	for _, token := range tokens {
+		if token != "" {
+			_ = r.Resume(token) // a token of a later build is skipped
+		}
+	}
+}
+
+// sessionRequest asks a home node for an account's session, or adds writes to it.
+type sessionRequest struct {
+	Account string `cbor:"1,keyasint"`
+	Written string `cbor:"2,keyasint,omitempty"` // a session token
+}
+
+type sessionReply struct {
+	Tokens [2]string `cbor:"1,keyasint"`
+	// Whole means that the node has been the account's home for long enough to know its writes.
+	Whole bool `cbor:"2,keyasint,omitempty"`
+}
+
+func (f *forwarder) answerSession(_ context.Context, _ p2p.NodeID, message []byte) ([]byte, error) {
+	var in sessionRequest
+	if f.decoder.Unmarshal(message, &in) != nil || in.Written != "" && new(store.Request).Resume(in.Written) != nil {
+		return nil, declined("the request is malformed")
+	}
+	if in.Written != "" {
+		f.sessions.add(in.Account, in.Written)
+		return nil, nil
+	}
+	_, homes, settled := f.Homes.Of(in.Account)
+	return cbor.Marshal(sessionReply{f.sessions.of(in.Account), settled && slices.Contains(homes, f.self)})
+}
+
+func (f *forwarder) callSession(ctx context.Context, home p2p.NodeID, request sessionRequest) ([]byte, error) {
+	message, err := cbor.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	return f.Homes.Call(ctx, home, protoSession, message, true)
+}
+
+// recallSession makes the request's reads reflect the recent writes of its account. A node that
+// is not the account's home asks that for them. If they may not all be known, the request reads
+// from all owners that can be reached.
+func (x *Exchange) recallSession() {
+	if x.account == "" || faulty(forgetSession) {
+		return
+	}
+	f := x.gateway.forwarder
+	_, homes, whole := f.Homes.Of(x.account)
+	own := f.sessions.of(x.account)
+	tokens := own[:]
+	if len(homes) > 0 && homes[0] != f.self {
+		var theirs sessionReply
+		answer, err := f.callSession(x.Request.Context(), homes[0], sessionRequest{Account: x.account})
+		whole = whole && err == nil && f.decoder.Unmarshal(answer, &theirs) == nil && theirs.Whole
+		tokens = append(tokens, theirs.Tokens[:]...)
+	}
+	if slices.ContainsFunc(tokens, func(token string) bool { return token != "" }) {
+		resume(&x.store, append(tokens, x.store.Token())...) // a full session keeps the last: the client's own
+	}
+	if (!whole || x.arrival != nil && x.arrival.request.Unsettled) && !x.policy.Stream && !faulty(trustNewHome) {
+		x.store.Consistency = store.Everyone
+	}
+}
+
+// shareSession adds the request's writes to the session of its account, here and on its home
+// nodes. It must return before the client gets its reply.
+func (x *Exchange) shareSession() {
+	f := x.gateway.forwarder
+	if f == nil || x.account == "" || !x.policy.Forward {
+		return
+	}
+	written := x.store.Written()
+	if written == "" {
+		return
+	}
+	f.sessions.add(x.account, written)
+	_, homes, _ := f.Homes.Of(x.account)
+	homes = slices.DeleteFunc(homes, func(home p2p.NodeID) bool { return home == f.self })
+	if len(homes) == 0 {
+		return
+	}
+	// An upload may have outlasted the request's timeout.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.Request.Context()), x.gateway.cfg.Timeout)
+	defer cancel()
+	var told sync.WaitGroup
+	for _, home := range homes {
+		// The write stands anyway. If the home is down, its successor reads from all owners.
+		told.Go(func() { _, _ = f.callSession(ctx, home, sessionRequest{x.account, written}) })
+	}
+	told.Wait()
+}

@@ -1,0 +1,236 @@
+package routing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/zeebo/xxh3"
+
+	"grapevine/p2p"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/replica"
+	"grapevine/store/ring"
+)
+
+const (
+	// SettleTime is how long after a change of an account's home node the new one may lack
+	// writes that the account made elsewhere. It covers replication and the age of cached rows.
+	SettleTime = 3 * time.Second
+	// ringCheck is how often Run looks for a new ring.
+	ringCheck = time.Second
+	// leastPatience is the least time that a peer has to answer a ping.
+	leastPatience = 300 * time.Millisecond
+
+	protoPing = "node/ping"
+)
+
+// HomesConfig configures Homes. All fields but Zone are required.
+type HomesConfig struct {
+	Transport p2p.Transport
+	Members   p2p.Members
+	Router    replica.Router
+	// Ring returns the current ring, or nil before there is one.
+	Ring func() *ring.Ring
+	// Zone is this node's.
+	Zone string
+}
+
+// Homes chooses the home node of each account among the owners of its partition, and calls
+// such nodes. All nodes of a zone that see the same members choose the same one. It is safe
+// for concurrent use.
+type Homes struct {
+	cfg HomesConfig
+
+	mu   sync.Mutex // serializes updates of view
+	view atomic.Pointer[homeView]
+}
+
+// homeView is an immutable view of the ring and the members.
+type homeView struct {
+	ring  *ring.Ring
+	moved []time.Time // by partition: when its owners last changed
+	peers map[p2p.NodeID]homePeer
+}
+
+type homePeer struct {
+	usable  bool      // it is alive, and its build takes forwarded requests
+	changed time.Time // when usable last changed
+	*contact
+}
+
+// contact is the outcome of the latest calls to a peer. The times may be nil.
+type contact struct {
+	answered, failed atomic.Pointer[time.Time]
+}
+
+func within(t *atomic.Pointer[time.Time], d time.Duration) bool {
+	at := t.Load()
+	return at != nil && time.Since(*at) < d
+}
+
+// NewHomes returns Homes, which follow the cluster while Run runs.
+func NewHomes(cfg HomesConfig) *Homes {
+	h := &Homes{cfg: cfg}
+	h.view.Store(&homeView{})
+	h.update()
+	cfg.Transport.Handle(protoPing, func(context.Context, p2p.NodeID, []byte) ([]byte, error) { return nil, nil })
+	return h
+}
+
+// Run notes when members and owners change, until ctx ends.
+func (h *Homes) Run(ctx context.Context) {
+	updates, stop := h.cfg.Members.Updates()
+	defer stop()
+	tick := time.NewTicker(ringCheck)
+	defer tick.Stop()
+	for {
+		h.update()
+		select {
+		case <-updates:
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (h *Homes) update() *homeView {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	old, now := h.view.Load(), time.Now()
+	v := &homeView{ring: h.cfg.Ring(), moved: old.moved, peers: make(map[p2p.NodeID]homePeer, len(old.peers))}
+	for _, m := range h.cfg.Members.Members() {
+		p, known := old.peers[m.ID]
+		if !known {
+			p.contact = new(contact)
+		}
+		if usable := m.Alive && !m.Outdated; usable != p.usable {
+			p.usable, p.changed = usable, now
+		}
+		v.peers[m.ID] = p
+	}
+	if v.ring != old.ring && v.ring != nil {
+		v.moved = make([]time.Time, v.ring.Partitions())
+		for p := range v.moved {
+			v.moved[p] = now
+			if p < len(old.moved) && sameOwners(old.ring, v.ring, store.Partition(p)) {
+				v.moved[p] = old.moved[p]
+			}
+		}
+	}
+	h.view.Store(v)
+	return v
+}
+
+func sameOwners(a, b *ring.Ring, p store.Partition) bool {
+	return a != nil && slices.EqualFunc(a.Owners(p), b.Owners(p), func(x, y p2p.NodeID) bool { return x == y && a.Zone(x) == b.Zone(y) })
+}
+
+// Of returns the owners that may serve an account, in the order in which to try them: those in
+// this node's zone first, and otherwise by a hash of the account and the owner. Homes has the
+// first of each zone, so it begins as order does. Settled reports whether the first has been
+// the first for SettleTime.
+func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
+	v := h.view.Load()
+	if v.ring != h.cfg.Ring() {
+		v = h.update()
+	}
+	slot, ok := social.SlotOf(account)
+	if !ok || v.ring == nil {
+		return nil, nil, false
+	}
+	p, seed := v.ring.PartitionOf(store.Slot(slot)), xxh3.HashString(account)
+	score := func(node p2p.NodeID) uint64 {
+		s := xxh3.HashStringSeed(string(node), seed) >> 1
+		if h.cfg.Zone != "" && v.ring.Zone(node) == h.cfg.Zone {
+			s |= 1 << 63
+		}
+		return s
+	}
+	owners := slices.Clone(v.ring.Owners(p))
+	slices.SortFunc(owners, func(a, b p2p.NodeID) int { return cmp.Compare(score(b), score(a)) })
+
+	settled, order = time.Since(v.moved[p]) >= SettleTime, owners[:0]
+	for _, node := range owners {
+		peer := v.peers[node]
+		if len(order) == 0 && time.Since(peer.changed) < SettleTime {
+			settled = false
+		}
+		if !peer.usable {
+			continue
+		}
+		order = append(order, node)
+		if !slices.ContainsFunc(homes, func(other p2p.NodeID) bool { return v.ring.Zone(other) == v.ring.Zone(node) }) {
+			homes = append(homes, node)
+		}
+	}
+	return order, homes, settled && len(order) > 0
+}
+
+var errSilent = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
+
+// Call sends a request to a peer, and does not wait for one that has stopped answering. A request
+// that is not repeatable is given up only when the peer is declared dead. The error is
+// p2p.ErrLost if the peer may have received the request and gave no answer.
+func (h *Homes) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error) {
+	c := h.view.Load().peers[to].contact
+	if c == nil || within(&c.failed, shunTime) {
+		return nil, errSilent
+	}
+	// A request to a stopped process can be neither withdrawn nor given to another.
+	if !repeatable && !within(&c.answered, justNow) && !h.cfg.Router.Heard(to) && !h.ping(ctx, to, c) {
+		return nil, errSilent
+	}
+	call, giveUp := context.WithCancel(ctx)
+	defer giveUp()
+	watchdog := time.AfterFunc(leastPatience, func() {
+		defer giveUp()
+		h.watch(call, to, c, repeatable)
+	})
+	defer watchdog.Stop()
+	reply, err := h.cfg.Transport.Call(call, to, protocol, request)
+	c.note(ctx, err)
+	if err != nil && (call.Err() != nil || errors.Is(err, p2p.ErrClosed)) {
+		err = fmt.Errorf("%w: %w", p2p.ErrLost, err)
+	}
+	return reply, err
+}
+
+// watch returns when a slow call has ended, or is to be given up.
+func (h *Homes) watch(call context.Context, to p2p.NodeID, c *contact, repeatable bool) {
+	tick := time.NewTicker(leastPatience)
+	defer tick.Stop()
+	for h.cfg.Members.Alive(to) && (within(&c.answered, leastPatience) || h.ping(call, to, c) || !repeatable) {
+		select {
+		case <-tick.C:
+		case <-call.Done():
+			return
+		}
+	}
+}
+
+// ping reports whether a peer answers within a few times the usual duration of a read.
+func (h *Homes) ping(ctx context.Context, to p2p.NodeID, c *contact) bool {
+	soon, cancel := context.WithTimeout(ctx, max(leastPatience, 4*h.cfg.Router.HedgeAfter(replica.OpRead)))
+	defer cancel()
+	_, err := h.cfg.Transport.Call(soon, to, protoPing, nil)
+	c.note(ctx, err)
+	return err == nil
+}
+
+// note records the end of a call. One that its client gave up says nothing about the peer.
+func (c *contact) note(client context.Context, err error) {
+	now := time.Now()
+	if _, refused := errors.AsType[*p2p.RemoteError](err); err == nil || refused {
+		c.answered.Store(&now)
+	} else if client.Err() == nil && !errors.Is(err, p2p.ErrTooLarge) {
+		c.failed.Store(&now)
+	}
+}
