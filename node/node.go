@@ -37,6 +37,7 @@ import (
 	"grapevine/services/moderation"
 	"grapevine/services/moderation/policy"
 	"grapevine/services/notify"
+	"grapevine/services/oauth"
 	"grapevine/services/objects"
 	"grapevine/services/platform/files"
 	"grapevine/services/platform/schema"
@@ -236,6 +237,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	apps, err := mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
+		OAuth: oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now}),
 		Users: accounts, Graph: relations, Posts: texts, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: kept,
 		Notifications: inbox, Search: finder, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: later,
 	})

@@ -1,19 +1,37 @@
 package mastodon
 
+import (
+	"grapevine/node/front/gateway"
+	"grapevine/services/social"
+)
+
 // access says whose token a route needs.
 type access uint8
 
 const (
-	anyone  access = iota // the token is ignored
-	visitor               // a token is optional, but an invalid one is rejected
-	member                // needs the token of an account
+	anyone   access = iota // the token is ignored
+	visitor                // a token is optional, but an invalid one is rejected
+	anyToken               // needs the token of an account, or one that an app has for itself
+	member                 // needs the token of an account
 )
 
-// authorize checks the token of a request, and sets c.who.
-func (c *call) authorize(rt *route) (err error) {
+// authorize checks the token of a request and its scope, and sets c.who.
+func (c *call) authorize(rt *route) error {
 	if rt.need == anyone || rt.need == visitor && !c.HasCredentials() {
 		return nil
 	}
-	c.who, err = c.Authenticate()
-	return err
+	token, err := c.Token()
+	switch {
+	case err != nil:
+	case !social.IsClientToken(token):
+		c.who, err = c.Authenticate()
+	case rt.need == member:
+		err = gateway.NewError(gateway.Unauthorized, "", "this method requires an authenticated user, and the token is the app's own; log in first")
+	default:
+		c.who, err = c.f.OAuth.AuthenticateClient(c.ctx, token)
+	}
+	if err != nil || rt.scope == "" {
+		return err
+	}
+	return c.who.Need(social.Scope(rt.scope))
 }

@@ -21,6 +21,7 @@ import (
 	"grapevine/services/media"
 	"grapevine/services/moderation"
 	"grapevine/services/notify"
+	"grapevine/services/oauth"
 	"grapevine/services/platform/cache"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/posts"
@@ -41,6 +42,7 @@ type Config struct {
 	Now       func() time.Time
 
 	Users         *users.Service
+	OAuth         *oauth.Service
 	Graph         *graph.Service
 	Posts         *posts.Service
 	Publishing    Publishing
@@ -89,6 +91,7 @@ func New(cfg Config) (*Front, error) {
 
 // routes fills the route table.
 func (f *Front) routes() {
+	f.oauthRoutes()
 	f.accountRoutes()
 
 	f.timelineRoutes()

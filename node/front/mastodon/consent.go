@@ -1,0 +1,196 @@
+package mastodon
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	_ "embed"
+	"errors"
+	"html/template"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+
+	"grapevine/node/front/gateway"
+	"grapevine/services/oauth"
+	"grapevine/services/social"
+)
+
+const authorizePath = "/oauth/authorize"
+
+var responseModes = []string{"query", "fragment"}
+
+//go:embed consent.html
+var consentHTML string
+
+var consentTemplate = sync.OnceValue(func() *template.Template { return template.Must(template.New("").Parse(consentHTML)) })
+
+// consentPage is what consent.html shows: the form if App is set, a code if Code is, and otherwise
+// only the message.
+type consentPage struct {
+	Community, Host string
+	Nonce           string // of the style sheet
+	Message         string
+
+	App         string
+	Website     string
+	Destination string // where the browser goes next; empty if the code is shown instead
+	Permissions []permission
+	Hidden      map[string]string
+	Username    string
+	NeedsCode   bool
+
+	Code string
+}
+
+// permission is a scope with its meaning.
+type permission struct{ Scope, Meaning string }
+
+// askConsent shows the form on which somebody logs in and authorizes an app. There are no cookies:
+// every consent needs the password, so another site cannot give it in somebody's name.
+func (f *Front) askConsent(c *call) (any, error) {
+	a, err := f.authorization(c)
+	if err != nil {
+		return nil, c.showProblem(consentPage{}, err)
+	}
+	return nil, c.show(http.StatusOK, c.consentForm(a))
+}
+
+// takeConsent takes the form.
+func (f *Front) takeConsent(c *call) (any, error) {
+	a, err := f.authorization(c)
+	if err == nil && c.Request.Header.Get("Origin") != c.base && new(http.CrossOriginProtection).Check(c.Request) != nil {
+		err = gateway.NewError(gateway.Forbidden, "", "this form was sent from another site; start again in the app")
+	}
+	if err != nil {
+		return nil, c.showProblem(consentPage{}, err)
+	}
+	if c.param("deny") != "" {
+		denial := url.Values{"error": {oauth.AccessDenied}, "error_description": {"The user denied the request."}}
+		return nil, c.answerApp(a, denial, consentPage{Message: a.App.Name + " was not given access. You can close this page."})
+	}
+	consent, err := f.OAuth.Consent(c.ctx, a, c.credentials())
+	if err == nil {
+		c.ActsFor(consent.User)
+		return nil, c.answerApp(a, url.Values{"code": {consent.Code}}, consentPage{Code: consent.Code})
+	}
+	page := c.consentForm(a)
+	if consent.Ticket != "" {
+		page.NeedsCode, page.Hidden["ticket"] = true, consent.Ticket
+		if c.param("code") == "" && social.KindOf(err) == social.Unauthenticated {
+			return nil, c.show(http.StatusOK, page)
+		}
+	}
+	return nil, c.showProblem(page, err)
+}
+
+// authorization checks the app's request. If that is wrong, the browser is not sent back: anybody can
+// register a redirect URI, so this server would redirect to any site without a click.
+func (f *Front) authorization(c *call) (oauth.Authorization, error) {
+	if !slices.Contains(responseModes, cmp.Or(c.param("response_mode"), "query")) {
+		return oauth.Authorization{}, &oauth.Error{Code: oauth.InvalidRequest, Description: "response_mode must be query or fragment"}
+	}
+	return f.OAuth.Authorize(c.ctx, oauth.AuthorizationRequest{
+		ResponseType: c.param("response_type"), ClientID: c.param("client_id"), RedirectURI: c.param("redirect_uri"), Scope: c.scope(),
+		CodeChallenge: c.param("code_challenge"), CodeChallengeMethod: c.param("code_challenge_method"),
+	})
+}
+
+func (c *call) consentForm(a oauth.Authorization) consentPage {
+	page := consentPage{App: a.App.Name, Website: a.App.Website, Username: c.param("username"), Hidden: map[string]string{"scope": string(a.Scopes)}}
+	for _, name := range []string{"response_type", "response_mode", "client_id", "redirect_uri", "state", "code_challenge", "code_challenge_method"} {
+		if value := c.param(name); value != "" {
+			page.Hidden[name] = value
+		}
+	}
+	switch to, err := url.Parse(a.RedirectURI); {
+	case err != nil || a.RedirectURI == oauth.OutOfBand:
+	case to.Scheme == "http" || to.Scheme == "https":
+		page.Destination = to.Host
+	default:
+		page.Destination = "the app that opens " + to.Scheme + ": links"
+	}
+	for _, scope := range a.Scopes.List() {
+		page.Permissions = append(page.Permissions, permission{scope, meaning(scope)})
+	}
+	return page
+}
+
+// meaning says what a scope allows.
+func meaning(scope string) string {
+	if whole, ok := map[string]string{
+		"read":           "Read everything in your account, including direct messages",
+		"write":          "Post, follow and change your profile in your name",
+		"follow":         "See and change whom you follow, mute and block",
+		"push":           "Send you push notifications",
+		"profile":        "See your profile",
+		"admin:read":     "Read what you can read as a moderator or admin",
+		"admin:write":    "Act with your rights as a moderator or admin",
+		"read:search":    "Search in your name",
+		"read:accounts":  "See your profile and those of others",
+		"read:statuses":  "Read posts and timelines, including direct messages",
+		"write:accounts": "Change your profile",
+		"write:statuses": "Write, edit and delete your posts",
+		"write:media":    "Upload pictures, videos and sounds",
+		"write:reports":  "Report posts and accounts",
+	}[scope]; ok {
+		return whole
+	}
+	return strings.NewReplacer("admin:read:", "As a moderator, read ", "admin:write:", "As a moderator, manage ", "read:", "See your ", "write:", "Change your ", "_", " ").Replace(scope)
+}
+
+// answerApp sends the browser back to the app with a result, or shows a page if the app has no URI.
+func (c *call) answerApp(a oauth.Authorization, result url.Values, outOfBand consentPage) error {
+	if a.RedirectURI == oauth.OutOfBand {
+		return c.show(http.StatusOK, outOfBand)
+	}
+	if state := c.param("state"); state != "" {
+		result.Set("state", state)
+	}
+	joint := "?"
+	if c.param("response_mode") == "fragment" {
+		joint = "#"
+	} else if strings.Contains(a.RedirectURI, "?") {
+		joint = "&"
+	}
+	// Not every app reads + as a space.
+	c.Header().Set("Location", a.RedirectURI+joint+strings.ReplaceAll(result.Encode(), "+", "%20"))
+	c.WriteHeader(http.StatusFound)
+	return nil
+}
+
+// showProblem shows a page with the message of an error.
+func (c *call) showProblem(page consentPage, err error) error {
+	if wrong, ok := errors.AsType[*oauth.Error](err); ok {
+		page.Message = "The app sent a request that is not valid: " + wrong.Description + " (" + wrong.Code + ")."
+		return c.show(http.StatusBadRequest, page)
+	}
+	e := c.Classify(err)
+	maps.Copy(c.Header(), e.Header)
+	page.Message = strings.TrimSpace(e.Field + " " + e.Detail)
+	page.Message = strings.ToUpper(page.Message[:1]) + page.Message[1:] + "."
+	return c.show(e.Status, page)
+}
+
+// show sends a page that runs no scripts and cannot be framed.
+func (c *call) show(status int, page consentPage) error {
+	_, page.Host, _ = strings.Cut(c.base, "://")
+	community, _ := c.f.Moderation.Community(c.ctx) // the page works without
+	page.Nonce, page.Community = rand.Text(), cmp.Or(community.Name, social.DefaultCommunityName)
+	var body bytes.Buffer
+	if err := consentTemplate().Execute(&body, page); err != nil {
+		return err
+	}
+	h := c.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	// Without form-action, which browsers also apply to the redirect to the app.
+	h.Set("Content-Security-Policy", "default-src 'none'; img-src data:; style-src 'nonce-"+page.Nonce+"'; base-uri 'none'; frame-ancestors 'none'")
+	h.Set("X-Frame-Options", "DENY")
+	h.Set("Referrer-Policy", "same-origin")
+	c.WriteHeader(status)
+	_, err := c.Write(body.Bytes())
+	return err
+}
