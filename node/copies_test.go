@@ -22,7 +22,7 @@ import (
 // name stands for the fields below it too.
 var notCarried = map[string]map[string]string{
 	"any": {
-		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.poll.choices": "depends on the reader",
+		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.filtered": "depends on the reader", "post.poll.choices": "depends on the reader",
 		"post.quoted": "another post", "post.reposted": "another post", "post.reply_to_author": "of another post",
 		"post.repost_of": "reposts are copied as such", "post.entities": "follow from the text",
 	},

@@ -30,6 +30,7 @@ import (
 	"grapevine/services/changes"
 	"grapevine/services/conversations"
 	"grapevine/services/fanout"
+	"grapevine/services/filters"
 	"grapevine/services/graph"
 	"grapevine/services/jobs"
 	"grapevine/services/lists"
@@ -145,7 +146,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("graph: %w", err)
 	}
-	texts, err := posts.New(posts.Config{Rows: n.store, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store})
+	texts, err := posts.New(posts.Config{Rows: n.store, Upgrading: n.upgrading, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store})
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}
@@ -156,6 +157,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	// The pages that texts keeps are made from the caches before it.
 	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
+	n.parts.add("the closing of polls", n.onceServing(func(ctx context.Context) {
+		texts.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
+	}))
 	if err := n.startFanout(metrics); err != nil {
 		return err
 	}
@@ -175,10 +179,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		return fmt.Errorf("previews: %w", err)
 	}
 	n.startOperator(metrics, texts)
-	inbox := notify.New(notify.Config{Rows: n.store, Posts: texts, Users: accounts, Relations: relations, Screen: rules.Screen, Mixed: mixed, Now: n.deps.Now})
+	inbox := notify.New(notify.Config{Rows: n.store, Posts: texts, Users: accounts, Relations: relations, Screen: rules.Screen, Mixed: mixed, Upgrading: n.upgrading, Now: n.deps.Now})
 	kept := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
-	archives := takeout.New(accounts, texts, relations, kept, uploads, n.deps.Now)
+	screens := &filters.Service{Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now}
+	archives := takeout.New(accounts, texts, relations, kept, screens, uploads, n.deps.Now)
 	moderators := &moderation.Service{
 		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Mixed: mixed, Now: n.deps.Now,
 	}
@@ -206,6 +211,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Moderation: moderators, Security: accounts, Channels: inbox,
 		Media:         uploads,
 		Notifications: inbox,
+		Filters:       screens,
 		Conversations: conversations.New(n.store, texts, accounts),
 		Live:          n.startLive(metrics, texts, inbox),
 		Changes:       feed,

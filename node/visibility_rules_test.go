@@ -92,6 +92,11 @@ var rules = map[string]rule{
 	"give-reset-code": {user: "deleted"}, "set-role": {user: "deleted", body: `{"role":"admin"}`}, "get-settings": {}, "change-settings": {body: "{}"},
 	"list-filters": {}, "add-filter": {body: `{"phrase":" ","action":"hold"}`}, "remove-filter": {id: "list-ada"}, "list-invites": {}, "invite": {body: "{}"}, "end-invite": {},
 
+	"list-content-filters": {}, "create-content-filter": {body: `{"title":" ","contexts":["home"]}`}, "get-content-filter": {id: "list-ada"},
+	"update-content-filter": {id: "list-ada", body: "{}"}, "delete-content-filter": {id: "list-ada"}, "mute-post": {id: "hidden"}, "unmute-post": {id: "hidden"},
+	"get-markers": {}, "set-marker": {id: "hidden", body: `{"last_read_id":"{id}"}`}, "dismiss-notification": {id: "hidden"}, "clear-notifications": {queries: []string{"?group_key=none"}},
+	"count-unread-conversations": {}, "hide-conversation": {id: "list-ada"}, "count-reports": {},
+
 	"list-conversations": {}, "list-conversation-posts": {id: "conversations"}, "read-conversation": {id: "conversations"},
 
 	"list-lists": {}, "get-list": {id: "lists"}, "list-list-members": {id: "lists"}, "create-list": {body: `{"title":"another"}`},
@@ -152,7 +157,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 	}{
 		{"id", ids}, {"user", v.persons(r.user)}, {"other", []string{"@ada", "@eve", v.who["blocker"].ID, v.who[banned].ID}}, {"tag", []string{"grape", "hush", "late"}},
 		{"channel", []string{"news"}}, {"delivery", ids[:min(1, len(ids))]}, {"code", []string{"a-guess"}}, {"access_key", []string{"a-guess"}}, {"node", []string{"node-a"}},
-		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}},
+		{"queue", v.queues(op)}, {"name", []string{"yearly"}}, {"me", []string{v.viewer}}, {"timeline", []string{"home"}},
 	} {
 		all = fill(all, "{"+p.name+"}", p.values)
 	}

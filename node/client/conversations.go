@@ -30,4 +30,14 @@ func (c *Client) ReadConversation(ctx context.Context, id, upTo string) error {
 	return c.call(ctx, "POST", path, nil, nil)
 }
 
+// UnreadConversations counts the unread conversations of the client's account, up to 100.
+func (c *Client) UnreadConversations(ctx context.Context) (out Unread, err error) {
+	return out, c.call(ctx, "GET", "/v1/conversations/unread", nil, &out)
+}
+
+// HideConversation removes a conversation from the list until it has a new post.
+func (c *Client) HideConversation(ctx context.Context, id string) error {
+	return c.call(ctx, "DELETE", conversationPath(id), nil, nil)
+}
+
 func conversationPath(id string) string { return "/v1/conversations/" + url.PathEscape(id) }

@@ -117,3 +117,8 @@ func (c *Client) Invite(ctx context.Context, in social.NewInvite) (out social.In
 func (c *Client) EndInvite(ctx context.Context, code string) error {
 	return c.call(ctx, "DELETE", moderationPath+"invites/"+url.PathEscape(code), nil, nil)
 }
+
+// OpenReports counts the reports that wait for a moderator, up to 100.
+func (c *Client) OpenReports(ctx context.Context) (out Unread, err error) {
+	return out, c.call(ctx, "GET", "/v1/moderation/queue", nil, &out)
+}

@@ -51,6 +51,31 @@ func (c *Client) ReadNotifications(ctx context.Context, upTo string) error {
 	return c.call(ctx, "POST", "/v1/notifications/read", ReadUpTo{upTo}, nil)
 }
 
+// DismissNotification hides a notification for good.
+func (c *Client) DismissNotification(ctx context.Context, id string) error {
+	return c.call(ctx, "DELETE", "/v1/notifications/"+url.PathEscape(id), nil, nil)
+}
+
+// ClearNotifications dismisses all notifications of the client's account.
+func (c *Client) ClearNotifications(ctx context.Context) error {
+	return c.call(ctx, "DELETE", "/v1/notifications", nil, nil)
+}
+
+// NewMarker is the body of PUT /v1/markers/{timeline}.
+type NewMarker struct {
+	LastReadID string `json:"last_read_id" minLength:"1" maxLength:"64" doc:"The id of a post or a notification."`
+}
+
+// Markers returns how far the client's account has read.
+func (c *Client) Markers(ctx context.Context) (out social.Markers, err error) {
+	return out, c.call(ctx, "GET", "/v1/markers", nil, &out)
+}
+
+// SetMarker saves how far the client's account has read a timeline, "home" or "notifications".
+func (c *Client) SetMarker(ctx context.Context, timeline, id string) (out social.Marker, err error) {
+	return out, c.call(ctx, "PUT", "/v1/markers/"+url.PathEscape(timeline), NewMarker{id}, &out)
+}
+
 // NotificationPreferences returns the preferences of the client's account.
 func (c *Client) NotificationPreferences(ctx context.Context) (out social.NotificationPreferences, err error) {
 	return out, c.call(ctx, "GET", "/v1/notifications/preferences", nil, &out)

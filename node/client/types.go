@@ -29,6 +29,18 @@ type (
 	SuggestionCause  = social.SuggestionCause
 	List             = social.List
 
+	ContentFilter      = social.ContentFilter
+	NewContentFilter   = social.NewContentFilter
+	ContentFilterPatch = social.ContentFilterPatch
+	FilterRule         = social.FilterRule
+	FilterKeyword      = social.FilterKeyword
+	FilteredPost       = social.FilteredPost
+	FilterMatch        = social.FilterMatch
+	FilterContext      = social.FilterContext
+	FilterAction       = social.FilterAction
+	Marker             = social.Marker
+	Markers            = social.Markers
+
 	Post        = social.Post
 	PostCounts  = social.PostCounts
 	PostViewer  = social.PostViewer
@@ -142,6 +154,9 @@ const (
 	NotifyFriendRequest = social.NotifyFriendRequest
 	NotifyFriendAccept  = social.NotifyFriendAccept
 	NotifyFollowRequest = social.NotifyFollowRequest
+	NotifyQuote         = social.NotifyQuote
+	NotifyPoll          = social.NotifyPoll
+	NotifyEdit          = social.NotifyEdit
 	NotifyAll           = social.NotifyAll
 	NotifyFollowing     = social.NotifyFollowing
 	NotifyOff           = social.NotifyOff

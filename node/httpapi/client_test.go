@@ -229,6 +229,24 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"MuteUser":    func() error { return c.MuteUser(ctx, "@alice", "@bob") },
 		"UnmuteUser":  func() error { return c.UnmuteUser(ctx, "@alice", "@bob") },
 		"Mutes":       func() error { p, err := c.Mutes(ctx, "@alice", cut); return got(err, p.Items[0] == alice) },
+		"filters": func() error {
+			made, err1 := c.CreateContentFilter(ctx, client.NewContentFilter{Title: "wine", Contexts: wine.Contexts})
+			all, err2 := c.ContentFilters(ctx)
+			_, err3 := c.ContentFilter(ctx, made.ID)
+			_, err4 := c.UpdateContentFilter(ctx, made.ID, client.ContentFilterPatch{Title: &made.Title})
+			return got(errors.Join(err1, err2, err3, err4, c.DeleteContentFilter(ctx, made.ID)), all.Items[0].Title == made.Title && w.refs[0] == postID)
+		},
+		"muted threads": func() error { return errors.Join(c.MuteThread(ctx, postID), c.UnmuteThread(ctx, postID)) },
+		"markers": func() error {
+			all, err1 := c.Markers(ctx)
+			set, err2 := c.SetMarker(ctx, "home", postID)
+			return got(errors.Join(err1, err2), all.Home != nil && set.LastReadID == postID && w.refs[0] == "home")
+		},
+		"dismissing": func() error {
+			return errors.Join(c.DismissNotification(ctx, postID), c.ClearNotifications(ctx), c.HideConversation(ctx, postID))
+		},
+		"UnreadConversations": func() error { n, err := c.UnreadConversations(ctx); return got(err, n.Count == 2) },
+		"OpenReports":         func() error { _, err := c.OpenReports(ctx); return err },
 		"Conversations": func() error {
 			p, err := c.Conversations(ctx, cut)
 			return got(err, p.Items[0].LastPost.ID == postID && p.Items[0].Unread && w.cut == cut)

@@ -15,6 +15,8 @@ type Conversations interface {
 	List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Conversation[*social.Post]], error)
 	Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error)
 	Read(ctx context.Context, who social.Identity, id, upTo string) error
+	Unread(ctx context.Context, who social.Identity) (int, error)
+	Hide(ctx context.Context, who social.Identity, id string) error
 }
 
 // ConversationInput names a conversation, in the path.
@@ -53,5 +55,18 @@ func (a *api) conversationRoutes() {
 		UpTo string `query:"up_to" maxLength:"64" doc:"The id of the last post that you have read. By default the newest."`
 	}) (*struct{}, error) {
 		return nil, a.Conversations.Read(ctx, viewer(ctx), in.ID, in.UpTo)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "count-unread-conversations", Method: http.MethodGet, Path: "/v1/conversations/unread", Tags: tags,
+		Summary: "Count your unread conversations, up to 100", Description: "Only your newest 500 direct posts are considered.",
+	}, func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
+		n, err := a.Conversations.Unread(ctx, viewer(ctx))
+		return &unreadReply{client.Unread{Count: n}}, err
+	})
+	register(a, account, huma.Operation{
+		OperationID: "hide-conversation", Method: http.MethodDelete, Path: "/v1/conversations/{id}", Tags: tags,
+		Summary: "Remove a conversation from your list until it has a new post", DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, in *ConversationInput) (*struct{}, error) {
+		return nil, a.Conversations.Hide(ctx, viewer(ctx), in.ID)
 	})
 }

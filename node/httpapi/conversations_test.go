@@ -23,3 +23,11 @@ func (f fakeConversations) Read(ctx context.Context, who social.Identity, id, up
 	}
 	return f.named(id, upTo).write(ctx, who)
 }
+
+func (f fakeConversations) Unread(ctx context.Context, who social.Identity) (int, error) {
+	return 2, f.do(ctx, who, social.Cut{})
+}
+
+func (f fakeConversations) Hide(ctx context.Context, who social.Identity, id string) error {
+	return f.named(id).write(ctx, who)
+}

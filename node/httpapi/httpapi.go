@@ -40,6 +40,7 @@ type Config struct {
 	Lists         Lists
 	Notifications Notifications
 	Conversations Conversations
+	Filters       Filters
 	Channels      Channels
 	Moderation    Moderation
 	Security      Security
@@ -136,6 +137,7 @@ func (a *api) routes() {
 	a.notificationRoutes()
 	a.privateChannelRoutes()
 	a.conversationRoutes()
+	a.filterRoutes()
 	a.webhookRoutes()
 	a.jobRoutes()
 	a.workerTokenRoutes()

@@ -74,6 +74,11 @@ func (a *api) reportRoutes() {
 		}) (*gatheredReply[social.Report], error) {
 			return gathered(a.Moderation.Reports(ctx, viewer(ctx), in.State, in.cut()))
 		})
+	register(a, keeper, moderating("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
+		func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
+			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.Cut{Limit: social.MaxUnread})
+			return &unreadReply{client.Unread{Count: len(open.Items)}}, err
+		})
 	register(a, keeper, moderating("moderate", http.MethodPost, "actions", "Act on a post, an account or a report; the owner is told what and why, and not by whom"),
 		func(ctx context.Context, in *struct {
 			Repeatable

@@ -15,6 +15,10 @@ type Notifications interface {
 	List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error)
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Read(ctx context.Context, who social.Identity, upTo string) error
+	Dismiss(ctx context.Context, who social.Identity, id string) error
+	Clear(ctx context.Context, who social.Identity, group string) error
+	Markers(ctx context.Context, who social.Identity) (social.Markers, error)
+	Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error)
 	Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error)
 	Prefer(ctx context.Context, who social.Identity, change social.NotificationPreferences) (social.NotificationPreferences, error)
 	History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error)
@@ -47,8 +51,44 @@ func (a *api) notificationRoutes() {
 	}, func(ctx context.Context, in *struct{ Body client.ReadUpTo }) (*struct{}, error) {
 		return nil, a.Notifications.Read(ctx, viewer(ctx), in.Body.UpTo)
 	})
+	register(a, account, huma.Operation{
+		OperationID: "dismiss-notification", Method: http.MethodDelete, Path: "/v1/notifications/{id}", Tags: tags,
+		Summary: "Dismiss a notification", DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, in *struct {
+		ID string `path:"id" maxLength:"64" doc:"The id of one of your notifications."`
+	}) (*struct{}, error) {
+		return nil, a.Notifications.Dismiss(ctx, viewer(ctx), in.ID)
+	})
+	register(a, account, huma.Operation{
+		OperationID: "clear-notifications", Method: http.MethodDelete, Path: "/v1/notifications", Tags: tags,
+		Summary: "Dismiss all your notifications, or a group of them", DefaultStatus: http.StatusNoContent,
+	}, func(ctx context.Context, in *struct {
+		Group string `query:"group_key" maxLength:"64" doc:"Dismiss only the notifications with this group key."`
+	}) (*struct{}, error) {
+		return nil, a.Notifications.Clear(ctx, viewer(ctx), in.Group)
+	})
+	a.markerRoutes(tags)
 	a.preferenceRoutes(tags)
 	a.channelRoutes()
+}
+
+func (a *api) markerRoutes(tags []string) {
+	register(a, account, huma.Operation{
+		OperationID: "get-markers", Method: http.MethodGet, Path: "/v1/markers", Tags: tags,
+		Summary: "Get how far you have read your home timeline and your notifications",
+	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Markers], error) {
+		return with(a.Notifications.Markers(ctx, viewer(ctx)))
+	})
+	register(a, account, huma.Operation{
+		OperationID: "set-marker", Method: http.MethodPut, Path: "/v1/markers/{timeline}", Tags: tags,
+		Summary:     "Save how far you have read, for all your devices",
+		Description: "Setting the marker of `notifications` is the same as `POST /v1/notifications/read`, so it never moves back.",
+	}, func(ctx context.Context, in *struct {
+		Timeline string `path:"timeline" enum:"home,notifications"`
+		Body     client.NewMarker
+	}) (*bodyReply[social.Marker], error) {
+		return with(a.Notifications.Mark(ctx, viewer(ctx), in.Timeline, in.Body.LastReadID))
+	})
 }
 
 func (a *api) preferenceRoutes(tags []string) {

@@ -31,6 +31,18 @@ func (f fakeNotifications) Unread(ctx context.Context, who social.Identity) (int
 func (f fakeNotifications) Read(ctx context.Context, who social.Identity, upTo string) error {
 	return f.named(upTo).write(ctx, who)
 }
+func (f fakeNotifications) Dismiss(ctx context.Context, who social.Identity, id string) error {
+	return f.named(id).write(ctx, who)
+}
+func (f fakeNotifications) Clear(ctx context.Context, who social.Identity, group string) error {
+	return f.named(group).write(ctx, who)
+}
+func (f fakeNotifications) Markers(ctx context.Context, who social.Identity) (social.Markers, error) {
+	return social.Markers{Home: &social.Marker{LastReadID: postID}}, f.do(ctx, who, social.Cut{})
+}
+func (f fakeNotifications) Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
+	return social.Marker{LastReadID: id}, f.named(timeline).write(ctx, who)
+}
 func (f fakeNotifications) Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error) {
 	return social.NotificationPreferences{Like: social.NotifyAll}, f.do(ctx, who, social.Cut{})
 }

@@ -153,6 +153,8 @@ func (a *api) markRoutes() {
 func (a *api) collectionRoutes() {
 	a.mark(http.MethodPut, "bookmark", "Bookmark a post; nobody else learns of it", a.Posts.Bookmark)
 	a.mark(http.MethodDelete, "bookmark", "Remove your bookmark of a post", a.Posts.Unbookmark)
+	a.mark(http.MethodPut, "mute", "Mute the thread of a post, to get no further notifications about it", a.Posts.MuteThread)
+	a.mark(http.MethodDelete, "mute", "Unmute the thread of a post", a.Posts.UnmuteThread)
 	a.mark(http.MethodPut, "pin", "Pin your post to your profile, as one of up to five", a.Posts.Pin)
 	a.mark(http.MethodDelete, "pin", "Unpin your post", a.Posts.Unpin)
 	listing := func(id, path, summary string) huma.Operation {

@@ -32,17 +32,17 @@ var scopeOperations = map[social.Scope]string{
 	"read:blocks":    "list-blocks",
 	"write:blocks":   "block unblock",
 	"read:mutes":     "list-mutes",
-	"write:mutes":    "mute unmute",
-	"read:filters":   "get-muted-words",
-	"write:filters":  "mute-words",
+	"write:mutes":    "mute unmute mute-post unmute-post",
+	"read:filters":   "get-muted-words list-content-filters get-content-filter",
+	"write:filters":  "mute-words create-content-filter update-content-filter delete-content-filter",
 	"read:lists":     "list-lists get-list list-list-members list-timeline",
 	"write:lists":    "create-list rename-list delete-list add-to-list remove-from-list",
 
 	"read:statuses": `get-post get-thread get-post-history get-preview list-user-posts list-pins get-media-original get-media-preview explain
-		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts`,
-	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post vote",
+		home-timeline mentions-timeline public-timeline tag-timeline list-trending-tags list-conversations list-conversation-posts count-unread-conversations get-markers`,
+	"write:statuses":      "create-post edit-post delete-post repost-post unrepost-post vote set-marker",
 	"write:media":         "upload-media get-media describe-media delete-media",
-	"write:conversations": "read-conversation",
+	"write:conversations": "read-conversation hide-conversation",
 	"read:favourites":     "list-liked",
 	"write:favourites":    "like-post unlike-post",
 	"read:bookmarks":      "list-bookmarks",
@@ -51,12 +51,12 @@ var scopeOperations = map[social.Scope]string{
 	"write:reports":       "report appeal",
 
 	"read:notifications": "list-notifications count-unread get-notification-preferences list-channels list-channel list-channel-members",
-	"write:notifications": `read-notifications set-notification-preferences
+	"write:notifications": `read-notifications dismiss-notification clear-notifications set-notification-preferences
 		publish create-channel delete-channel add-channel-member remove-channel-member`,
 
 	"admin:read":          "list-actions list-filters",
 	"admin:read:accounts": "inspect-user inspect-posts",
-	"admin:read:reports":  "list-reports",
+	"admin:read:reports":  "list-reports count-reports",
 	"admin:write":         "moderate add-filter remove-filter list-invites invite end-invite change-settings set-role",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code

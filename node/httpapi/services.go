@@ -102,6 +102,8 @@ type Posts interface {
 	Bookmark(ctx context.Context, who social.Identity, id string) error
 	Unbookmark(ctx context.Context, who social.Identity, id string) error
 	Pin(ctx context.Context, who social.Identity, id string) error
+	MuteThread(ctx context.Context, who social.Identity, id string) error
+	UnmuteThread(ctx context.Context, who social.Identity, id string) error
 	Unpin(ctx context.Context, who social.Identity, id string) error
 	Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error)
 	Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error)

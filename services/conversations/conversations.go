@@ -45,7 +45,7 @@ func New(rows store.Rows, posts Posts, users Directory) *Service { return &Servi
 type shown = social.Conversation[*social.Post]
 
 // unmuted leaves out what accounts write that the viewer mutes, as in timelines.
-var unmuted = social.PostFilter{Unmuted: true}
+var unmuted = social.PostFilter{Unmuted: true, Context: social.InThread}
 
 // List lists who's conversations, those with the newest posts first. It finds them among
 // the newest social.MaxDirect direct posts of who.
@@ -92,7 +92,8 @@ const chunk = 100
 type entry struct {
 	id string
 	schema.Directed
-	post *social.Post
+	post   *social.Post
+	unread bool
 }
 
 func (s *Service) scan(ctx context.Context, who social.Identity, after string, older bool, limit int) ([]entry, error) {
@@ -134,32 +135,50 @@ func (l *latest) look(ctx context.Context, rows []entry, cursor string) error {
 	if err != nil {
 		return err
 	}
+	var last []entry
 	for i, e := range rows {
 		if posts[i] == nil || l.met[e.Conversation] {
 			continue
 		}
 		l.met[e.Conversation] = true
 		if e.post = posts[i]; cursor == "" || e.id < cursor {
-			l.last = append(l.last, e)
+			last = append(last, e)
 		}
 	}
-	return nil
+	last, err = l.listed(ctx, l.who, last)
+	l.last = append(l.last, last...)
+	return err
+}
+
+// listed takes the last posts of conversations, and returns those that who has not hidden, with unread set.
+func (s *Service) listed(ctx context.Context, who social.Identity, last []entry) (kept []entry, _ error) {
+	if len(last) == 0 {
+		return nil, nil
+	}
+	var keys []store.Key
+	for _, e := range last {
+		keys = append(keys, schema.ConversationRead(who.User, e.Conversation), schema.ConversationHidden(who.User, e.Conversation))
+	}
+	marks, err := s.rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read how far %s has read: %w", who.User, err)
+	}
+	for i, e := range last {
+		if e.unread = e.By != who.User && e.id > schema.ReadTo(marks[2*i]); e.id > schema.ReadTo(marks[2*i+1]) {
+			kept = append(kept, e)
+		}
+	}
+	return kept, nil
 }
 
 // show returns the conversations whose last posts are given.
 func (s *Service) show(ctx context.Context, who social.Identity, last []entry) ([]shown, error) {
 	found := make([]shown, len(last))
-	keys := make([]store.Key, len(last))
 	people := make([][]string, len(last))
 	var all []string
 	for i, e := range last {
-		keys[i] = schema.ConversationRead(who.User, e.Conversation)
 		people[i] = others(who.User, slices.Concat(e.post.Mentions, []string{e.By}))
 		all = append(all, people[i]...)
-	}
-	marks, err := s.rows.GetMany(ctx, keys)
-	if err != nil {
-		return nil, fmt.Errorf("read how far %s has read: %w", who.User, err)
 	}
 	slices.Sort(all)
 	users, err := s.users.GetMany(ctx, slices.Compact(all))
@@ -167,8 +186,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, last []entry) (
 		return nil, err
 	}
 	for i, e := range last {
-		found[i] = shown{ID: e.Conversation, People: []social.User{}, LastPost: e.post}
-		found[i].Unread = e.By != who.User && e.id > schema.ReadTo(marks[i])
+		found[i] = shown{ID: e.Conversation, People: []social.User{}, LastPost: e.post, Unread: e.unread}
 		for _, u := range users {
 			if slices.Contains(people[i], u.ID) {
 				found[i].People = append(found[i].People, u)
@@ -242,13 +260,7 @@ func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return fmt.Errorf("read how far %s has read: %w", who.User, err)
 	}
-	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{
-		{Key: key, Op: store.Put, Value: []byte(max(upTo, schema.ReadTo(row)))},
-	}})
-	if err != nil {
-		return fmt.Errorf("mark a conversation of %s: %w", who.User, err)
-	}
-	return nil
+	return s.mark(ctx, store.Mutation{Key: key, Op: store.Put, Value: []byte(max(upTo, schema.ReadTo(row)))})
 }
 
 // newest returns the newest post of a conversation that who may see, or NotFound if there
@@ -271,7 +283,7 @@ func (s *Service) newest(ctx context.Context, who social.Identity, id string) (s
 				return ids[i], nil
 			}
 			if len(ids) < chunk {
-				return "", social.Errorf(social.NotFound, "you have no conversation %.40q", id)
+				return "", noConversation(id)
 			}
 			after = ids[len(ids)-1]
 		}

@@ -94,6 +94,12 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 		store.Mutation{Key: schema.NotifyPreference(ann.User, social.NotifyLike), Op: store.Put},
 	)
 	w.must(w.posts.Pin(ctx, ann, post))
+	w.post(ann, social.NewPost{Text: "which?", Quote: bobs, Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(time.Hour)}})
+	w.must(w.posts.MuteThread(ctx, ann, bobs))
+	w.write(schema.Marking(schema.HomeMarker(ann.User), []byte(bobs), 1), store.Mutation{Key: schema.FilterPart(ann.User, notice.ID, notice.ID), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldFilterPart, "{}")}})
+	for _, k := range []store.Key{schema.Edited(bob.User, post), schema.PollEnded(bob.User, post)} {
+		w.write(store.Mutation{Key: k, Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: ann.User})})
+	}
 	w.write(append(schema.Filing(social.Report{ID: notice.ID, Kind: social.ReportComplaint, User: ann.User}), schema.Reached(ann.User, schema.ReachLock))...)
 	w.write(schema.Set(schema.User(ann.User), schema.Flag(schema.FieldSilenced, true)), schema.Reached(ann.User, schema.ReachStanding))
 	for _, k := range []store.Key{

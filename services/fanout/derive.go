@@ -86,6 +86,20 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 		return d.withheld(ctx, k, row)
 	case schema.FamilyEdit:
 		return d.edit(ctx, owner, other, row)
+	case schema.FamilyRepost:
+		return d.repostArrived(ctx, store.Entry{Key: k, Row: row})
+	case schema.FamilyEdited:
+		return d.endWith(ctx, k, schema.Reposted(owner, other))
+	case schema.FamilyVoted:
+		if row.Exists() {
+			return nil
+		}
+		return d.endWith(ctx, schema.PollEnded(owner, other), k)
+	case schema.FamilyPollDeadline:
+		if row.Exists() {
+			return nil
+		}
+		return d.pollClosed(ctx, k)
 	case schema.FamilyHighFollower:
 		return d.markedHighFollower(ctx, owner, row.Exists())
 	case schema.FamilyMerged:

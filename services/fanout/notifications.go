@@ -61,7 +61,7 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 		return err
 	}
 	told, err := d.told(user, k, cause)
-	if err != nil || told.Actor == "" || told.Actor == user {
+	if err != nil || told.Actor == "" || told.Actor == user && told.Kind != social.NotifyPoll {
 		return err
 	}
 	id := told.ID(user, cause.At)
@@ -77,7 +77,12 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 			return err
 		}
 	}
-	err = d.add(ctx, store.Mutation{Key: schema.Notification(user, id), Op: store.Put, Value: schema.EncodeTold(told)})
+	if told.Kind == social.NotifyEdit { // it replaces that of an earlier edit
+		err = d.untell(ctx, user, func(t schema.Told) bool { return t == told && !rows[0].Exists() })
+	}
+	if err == nil {
+		err = d.add(ctx, schema.Notifying(user, id, told))
+	}
 	if err == nil {
 		err = d.hook(ctx, user, string(told.Kind), id)
 	}
@@ -137,6 +142,12 @@ func (d *derivation) told(user string, k store.Key, cause schema.Cause) (schema.
 		return schema.Told{Kind: social.NotifyRepost, Actor: other, Post: owner}, nil
 	case schema.FamilyReply:
 		return schema.Told{Kind: social.NotifyReply, Actor: cause.By, Post: other, Answers: owner}, nil
+	case schema.FamilyQuote:
+		return schema.Told{Kind: social.NotifyQuote, Actor: cause.By, Post: other, Answers: owner}, nil
+	case schema.FamilyEdited:
+		return schema.Told{Kind: social.NotifyEdit, Actor: cause.By, Post: other}, nil
+	case schema.FamilyPollEnded:
+		return schema.Told{Kind: social.NotifyPoll, Actor: cause.By, Post: other}, nil
 	case schema.FamilyFollower:
 		return schema.Told{Kind: social.NotifyFollow, Actor: other}, nil
 	case schema.FamilyApplicant:

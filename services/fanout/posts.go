@@ -13,11 +13,14 @@ import (
 	"grapevine/store"
 )
 
-// link lists a post under its hashtags, the users that it mentions and the post that it
-// replies to, or removes it from there if listed is false.
+// link lists a post under its hashtags, the users that it mentions and the posts that it
+// replies to or quotes, or removes it from there if listed is false.
 func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, listed bool) error {
 	links, err := schema.DecodeLinks(row)
-	if err != nil || len(links.Tags)+len(links.Mentions)+len(links.ReplyTo) == 0 {
+	if err == nil && !links.PollEnd.IsZero() {
+		err = d.deadline(ctx, author, id, row, links, listed)
+	}
+	if err != nil || len(links.Tags)+len(links.Mentions)+len(links.ReplyTo)+len(links.Quote) == 0 {
 		return err
 	}
 	audience, err := schema.DecodeAudience(row)
@@ -44,6 +47,9 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 			ms = append(ms, store.Mutation{Key: schema.Mentioned(user, id), Value: cause})
 		}
 	}
+	if links.Quote != "" {
+		ms = append(ms, store.Mutation{Key: schema.Quote(links.Quote, id), Value: cause})
+	}
 	if links.ReplyTo != "" {
 		ms = append(ms, store.Mutation{Key: schema.Reply(links.ReplyTo, id), Value: cause})
 		// An earlier release takes an unlisted reply for a followers-only one, and may have marked it.
@@ -63,7 +69,7 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 // told, since the post came from elsewhere.
 func (d *derivation) toldAt(id string, listed crdt.Row, links schema.Links) (hlc.Timestamp, error) {
 	first, _ := listed.First()
-	if len(links.Mentions) == 0 && links.ReplyTo == "" {
+	if len(links.Mentions) == 0 && links.ReplyTo == "" && links.Quote == "" && links.PollEnd.IsZero() {
 		return first.Time, nil
 	}
 	post, err := d.get(schema.Post(id))
@@ -154,6 +160,11 @@ func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) er
 			return err
 		}
 	}
+	if !row.Exists() {
+		if err := d.endWith(ctx, schema.Edited(user, post), k); err != nil {
+			return err
+		}
+	}
 	return d.add(ctx, reverse(schema.Repost(post, user), row))
 }
 
@@ -212,6 +223,9 @@ func (d *derivation) edit(ctx context.Context, id, edit string, row crdt.Row) er
 	}
 	p, err := schema.DecodePost(id, post)
 	if err != nil {
+		return err
+	}
+	if err := d.pages(schema.FamilyRepost, schema.Post(id), func(page []store.Entry) error { return d.edited(ctx, id, post, page...) }); err != nil {
 		return err
 	}
 	listed, err := d.get(schema.AuthorPost(p.Author, id))

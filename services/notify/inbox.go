@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
@@ -12,9 +13,10 @@ import (
 
 // entry is a notification of an inbox.
 type entry struct {
-	id   string
-	told schema.Told
-	read bool
+	id        string
+	told      schema.Told
+	read      bool
+	dismissed bool
 }
 
 // inbox returns the notifications of who, newest first: all, whose number is bounded, or
@@ -45,14 +47,16 @@ func (s *Service) inbox(ctx context.Context, who social.Identity, unreadOnly boo
 
 func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
 	told, err := schema.DecodeTold(row)
-	return entry{id: id, told: told, read: mark.Has(id)}, err
+	return entry{id: id, told: told, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
 }
 
-// sift removes notifications whose cause is gone, whose actor is blocked or muted, or
-// that who's preferences exclude. The rest may still refer to a post that who cannot see.
+// sift removes notifications that were dismissed, whose cause is gone, whose actor is blocked or muted,
+// that came after their thread was muted, or that who's preferences exclude.
+// The rest may still refer to a post that who cannot see.
 func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
-	if len(all) == 0 {
-		return nil, nil
+	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed }))
+	if err != nil || len(all) == 0 {
+		return nil, err
 	}
 	wanted, err := s.preferences(ctx, who.User)
 	if err != nil {
@@ -74,12 +78,34 @@ func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([
 		}
 		from := *wanted.Of(e.told.Kind)
 		if !stands || hidden(e.told.Actor) || from == social.NotifyOff ||
-			from == social.NotifyFollowing && !known[schema.Following(who.User, e.told.Actor)].Exists() {
+			from == social.NotifyFollowing && e.told.Actor != who.User && !known[schema.Following(who.User, e.told.Actor)].Exists() {
 			continue
 		}
 		shown = append(shown, e)
 	}
 	return shown, nil
+}
+
+// unmuted returns the notifications that did not come after who muted their thread.
+func (s *Service) unmuted(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
+	if len(all) == 0 {
+		return nil, nil
+	}
+	posts := make([]string, len(all))
+	for i, e := range all {
+		posts[i] = e.told.Post
+	}
+	since, err := s.posts.MutedSince(ctx, who, posts)
+	if err != nil || since == nil {
+		return all, err
+	}
+	var kept []entry
+	for i, e := range all {
+		if since[i].IsZero() || social.TimeOf(e.id).Before(since[i]) {
+			kept = append(kept, e)
+		}
+	}
+	return kept, nil
 }
 
 // actors returns the distinct accounts that caused the notifications.

@@ -58,26 +58,25 @@ func (all items) of(ids []string) items {
 }
 
 // singles returns one item per notification.
-func singles(all []entry) items {
-	found := make(items, len(all))
-	for i, e := range all {
-		found[i] = item{groupKey(e), []entry{e}}
-	}
-	return found
-}
+func singles(all []entry) items { return selected(all, social.NotificationQuery{}) }
 
-// groups groups notifications into items, newest first.
-func groups(all []entry) items {
-	var found items
+// selected returns the items that a query makes of notifications, newest first.
+func selected(all []entry, q social.NotificationQuery) items {
+	found := make(items, 0, len(all))
 	at := map[string]int{}
-	for _, e := range all {
+	for i, e := range all {
 		key := groupKey(e)
-		if i, known := at[key]; known && key != "" {
-			found[i].entries = append(found[i].entries, e)
+		if q.Kinds != nil && !slices.Contains(q.Kinds, e.told.Kind) || q.Actor != "" && q.Actor != e.told.Actor || q.Group != "" && q.Group != key {
 			continue
 		}
-		at[key] = len(found)
-		found = append(found, item{key, []entry{e}})
+		if key != "" && slices.Contains(q.Grouped, e.told.Kind) {
+			if first, known := at[key]; known {
+				found[first].entries = append(found[first].entries, e)
+				continue
+			}
+			at[key] = len(found)
+		}
+		found = append(found, item{key, all[i : i+1 : i+1]})
 	}
 	return found
 }

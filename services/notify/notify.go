@@ -25,6 +25,8 @@ type Posts interface {
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
 	// Seen reports for each id whether Select would return the post.
 	Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
+	// MutedSince returns for each post when the viewer muted its thread, or nil if the viewer mutes none.
+	MutedSince(ctx context.Context, viewer social.Identity, ids []string) ([]time.Time, error)
 	// Withheld returns the accounts that moderators keep from the viewer.
 	Withheld(ctx context.Context, viewer social.Identity, accounts []string) (map[string]bool, error)
 }
@@ -46,7 +48,7 @@ type Relations interface {
 	Muted(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 }
 
-// Config holds the dependencies of a Service. All but Screen, Mixed and Now are required.
+// Config holds the dependencies of a Service. All but Screen, Mixed, Upgrading and Now are required.
 type Config struct {
 	Rows      store.Rows
 	Posts     Posts
@@ -56,6 +58,8 @@ type Config struct {
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// Mixed reports whether some node runs a build to which all channels are open. Nil means never.
 	Mixed func() bool
+	// Upgrading reports whether some node would show dismissed notifications. Nil means never.
+	Upgrading func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -68,6 +72,7 @@ type Service struct {
 	relations Relations
 	screen    func(ctx context.Context, field string, texts ...string) error
 	mixed     func() bool
+	upgrading func() bool
 	now       func() time.Time
 }
 
@@ -79,7 +84,7 @@ func New(cfg Config) *Service {
 	if cfg.Screen == nil {
 		cfg.Screen = func(context.Context, string, ...string) error { return nil }
 	}
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, mixed: cfg.Mixed, now: cfg.Now}
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, mixed: cfg.Mixed, upgrading: cfg.Upgrading, now: cfg.Now}
 }
 
 func loggedIn(who social.Identity, to string) error {

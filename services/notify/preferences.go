@@ -28,7 +28,7 @@ func (s *Service) preferences(ctx context.Context, user string) (p social.Notifi
 		*p.Of(kind) = social.NotifyAll
 	}
 	for _, e := range rows {
-		from := p.Of(social.NotificationKind(schema.Other(e.Key)))
+		from := p.Of(schema.PreferenceKind(e.Key))
 		if from == nil {
 			continue
 		}

@@ -37,13 +37,19 @@ func (s *Service) Read(ctx context.Context, who social.Identity, upTo string) er
 	if _, ok := social.SlotOf(upTo); !ok {
 		return social.InvalidField("up_to", "must be the id of a notification")
 	}
+	_, err := s.read(ctx, who, upTo)
+	return err
+}
+
+// read implements Read, and returns the new marker.
+func (s *Service) read(ctx context.Context, who social.Identity, upTo string) (social.Marker, error) {
 	mark, markers, err := s.marked(ctx, who.User)
 	if err != nil {
-		return err
+		return social.Marker{}, err
 	}
 	there, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, social.MaxNotifications))
 	if err != nil {
-		return fmt.Errorf("read notifications of %s: %w", who.User, err)
+		return social.Marker{}, fmt.Errorf("read notifications of %s: %w", who.User, err)
 	}
 	var read []string
 	for _, id := range schema.Others(there) {
@@ -54,23 +60,21 @@ func (s *Service) Read(ctx context.Context, who social.Identity, upTo string) er
 	if len(there) > 0 {
 		upTo = min(upTo, schema.Other(there[0].Key))
 	}
-	_, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: marking(who.User, upTo, read, markers)})
-	if err != nil {
-		return fmt.Errorf("mark notifications of %s: %w", who.User, err)
+	m := social.Marker{LastReadID: upTo, Version: 1, UpdatedAt: s.now().UTC()}
+	for _, e := range markers {
+		m.LastReadID, m.Version = max(m.LastReadID, schema.Other(e.Key)), max(m.Version, schema.MarkerVersion(e.Row)+1)
 	}
-	return nil
+	if _, err = s.rows.Write(ctx, store.Write{Serial: true, Mutations: marking(who.User, m, read, markers)}); err != nil {
+		return m, fmt.Errorf("mark notifications of %s: %w", who.User, err)
+	}
+	return m, nil
 }
 
-// marking returns the mutations that replace all markers by one, at the greatest id.
-func marking(user, upTo string, read []string, markers []store.Entry) []store.Mutation {
+// marking returns the mutations that replace all markers by one.
+func marking(user string, m social.Marker, read []string, markers []store.Entry) []store.Mutation {
+	ms := []store.Mutation{schema.Marking(schema.NotificationRead(user, m.LastReadID), schema.EncodeReadMark(read), m.Version)}
 	for _, e := range markers {
-		upTo = max(upTo, schema.Other(e.Key))
-	}
-	ms := []store.Mutation{{
-		Key: schema.NotificationRead(user, upTo), Op: store.Put, Value: schema.EncodeReadMark(read),
-	}}
-	for _, e := range markers {
-		if schema.Other(e.Key) != upTo {
+		if schema.Other(e.Key) != m.LastReadID {
 			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
 		}
 	}
@@ -79,14 +83,23 @@ func marking(user, upTo string, read []string, markers []store.Entry) []store.Mu
 
 // Unread counts the notifications that who has not read, up to social.MaxUnread.
 func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) {
-	if err := loggedIn(who, "see what you are told"); err != nil {
+	return s.CountUnread(ctx, who, social.NotificationQuery{})
+}
+
+// CountUnread is Unread for the notifications that q selects. A group counts once.
+func (s *Service) CountUnread(ctx context.Context, who social.Identity, q social.NotificationQuery) (int, error) {
+	if err := loggedIn(who, "see your notifications"); err != nil {
 		return 0, err
 	}
 	all, err := s.inbox(ctx, who, true)
 	if err != nil {
 		return 0, err
 	}
-	return s.unread(ctx, who, all)
+	var newest []entry
+	for _, it := range selected(all, q) {
+		newest = append(newest, it.entries[0])
+	}
+	return s.unread(ctx, who, newest)
 }
 
 // unread returns the number of unread notifications whose posts are visible.
@@ -98,13 +111,13 @@ func (s *Service) unread(ctx context.Context, who social.Identity, all []entry) 
 		for ; at < len(all) && n < social.MaxUnread && len(posts) < social.MaxUnread; at++ {
 			switch e := all[at]; {
 			case e.read:
-			case e.told.Kind == social.NotifyMention || e.told.Kind == social.NotifyReply:
+			case e.told.Post != "" && e.told.Post != e.told.About(): // not the user's own
 				posts = append(posts, e.told.Post)
 			default:
 				n++
 			}
 		}
-		seen, err := s.posts.Seen(ctx, who, posts, social.PostFilter{Unmuted: true})
+		seen, err := s.posts.Seen(ctx, who, posts, notified)
 		if err != nil {
 			return 0, err
 		}

@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -12,9 +13,21 @@ import (
 // shown is a notification as it is served. The ID is empty if nothing of it is visible.
 type shown = social.Notification[*social.Post]
 
+// notified selects the posts that notifications show.
+var notified = social.PostFilter{Unmuted: true, Context: social.InNotifications}
+
 // List returns a page of who's notifications, newest first. If grouped, likes or reposts
 // of one post, and follows on one day, become one item each, with the id of the newest.
 func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error) {
+	var q social.NotificationQuery
+	if grouped {
+		q.Grouped = social.NotificationKinds()
+	}
+	return s.Find(ctx, who, q, cut)
+}
+
+// Find is List for the notifications that q selects. The page counts all that are unread.
+func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, cut social.Cut) (social.NotificationPage[*social.Post], error) {
 	none := social.NotificationPage[*social.Post]{}
 	if err := loggedIn(who, "see what you are told"); err != nil {
 		return none, err
@@ -23,10 +36,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, c
 	if err != nil {
 		return none, err
 	}
-	items := singles(all)
-	if grouped {
-		items = groups(all)
-	}
+	items := selected(all, q)
 	page, err := schema.Timeline[shown]{
 		Scan: func(_ context.Context, after string, older bool, limit int) ([]string, error) {
 			return items.scan(after, older, limit), nil
@@ -41,6 +51,25 @@ func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, c
 	}
 	unread, err := s.unread(ctx, who, all)
 	return social.NotificationPage[*social.Post]{Page: page, Unread: unread}, err
+}
+
+// Get returns one of who's notifications, or NotFound. Absence is confirmed by a majority, since a
+// stream or a push message may announce it before all owners have it.
+func (s *Service) Get(ctx context.Context, who social.Identity, id string) (*social.Notification[*social.Post], error) {
+	none := social.Errorf(social.NotFound, "you have no notification %.40q", id)
+	if _, ok := social.SlotOf(id); !ok {
+		return nil, none
+	}
+	return schema.Confirm(ctx, func(ctx context.Context) (*shown, error) {
+		found, err := s.Notifications(ctx, who, []string{id})
+		switch {
+		case err != nil:
+			return nil, err
+		case found[0] == nil:
+			return nil, none
+		}
+		return found[0], nil
+	})
 }
 
 // Notifications returns notifications of who, ungrouped,
@@ -80,12 +109,13 @@ func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*soc
 		return nil, err
 	}
 	var public []entry
+	private := []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFollowRequest, social.NotifyPoll, social.NotifyEdit}
 	for _, e := range all {
 		stands, err := known.stands(user, e)
 		if err != nil {
 			return nil, err
 		}
-		if stands && e.told.Kind != social.NotifyFriendRequest && e.told.Kind != social.NotifyFollowRequest {
+		if stands && !slices.Contains(private, e.told.Kind) {
 			public = append(public, e)
 		}
 	}
@@ -144,7 +174,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, all items) ([]s
 			ids = append(ids, id)
 		}
 	}
-	posts, err := s.posts.Select(ctx, who, ids, social.PostFilter{Unmuted: true})
+	posts, err := s.posts.Select(ctx, who, ids, notified)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/services/platform/schema"
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -20,22 +19,19 @@ type account struct {
 	unsearchable bool
 	staff        bool
 	followsTags  bool
-	muted        text.Phrases
+	filters      bool // it may have muted words, filters or muted threads
 }
 
-// accountBytes estimates the size of a cache entry without phrases.
+// accountBytes estimates the size of a cache entry.
 const accountBytes = 160
 
-func weighAccount(_ string, a account) uint32 {
-	return uint32(accountBytes + social.MaxPhrase*a.muted.Len())
-}
+func weighAccount(string, account) uint32 { return accountBytes }
 
-func accountOf(row crdt.Row) (account, error) {
-	words, err := schema.MutedWords(row)
+func accountOf(row crdt.Row) account {
 	return account{
-		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable),
-		staff: schema.IsSet(row, schema.FieldRole), followsTags: schema.IsSet(row, schema.FieldFollowsTags), muted: text.NewPhrases(words),
-	}, err
+		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
+		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords),
+	}
 }
 
 // accounts returns the account of each id. Those that are not cached are fetched in one read.
@@ -61,9 +57,7 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 		return nil, fmt.Errorf("read %d accounts: %w", len(keys), err)
 	}
 	for i, w := range wanted {
-		if all[w.at], err = accountOf(rows[i]); err != nil {
-			return nil, err
-		}
+		all[w.at] = accountOf(rows[i])
 		if w.current {
 			s.known.Put(ids[w.at], all[w.at], w.changes)
 		}

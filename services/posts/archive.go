@@ -395,6 +395,7 @@ var archivedMarks = map[social.MarkKind]struct {
 	social.MarkLike:     {schema.FamilyLiked, (*Service).Like},
 	social.MarkBookmark: {schema.FamilyBookmarked, (*Service).Bookmark},
 	social.MarkPin:      {schema.FamilyPinned, (*Service).Pin},
+	social.MarkThread:   {schema.FamilyMutedThread, (*Service).MuteThread},
 }
 
 // ArchiveMarks returns the ids of up to limit posts that a user has marked, oldest post first,

@@ -65,7 +65,7 @@ func (s *Service) unblocked(viewer social.Identity) func(ctx context.Context, id
 	}
 }
 
-// hideMuted clears posts by users or with words that the viewer mutes, their reposts, and the posts of
+// hideMuted clears posts by users whom the viewer mutes, their reposts, and the posts of
 // others that quote them.
 func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
@@ -96,10 +96,7 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 	if err != nil && !errors.Is(err, store.ErrUnavailable) {
 		return err
 	}
-	self, err := s.self(ctx, viewer)
-	unwanted := func(v *view) bool {
-		return v != nil && v.post.Author != viewer.User && (muted[v.post.Author] || self.muted.Len() > 0 && self.muted.In(v.post.Texts()...))
-	}
+	unwanted := func(v *view) bool { return v != nil && muted[v.post.Author] }
 	for i, v := range seen {
 		if v.view != nil && (muted[v.post.Author] || unwanted(v.subject())) {
 			seen[i] = resolved{}
@@ -110,7 +107,7 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 			seen[quoting[i]] = resolved{}
 		}
 	}
-	return err
+	return nil
 }
 
 // hideStrangers clears posts by users whom the viewer does not follow, unless they have a followed

@@ -9,8 +9,9 @@ import (
 
 // view is a post as it is stored, without what depends on the viewer or on other rows.
 type view struct {
-	post social.Post
-	slot store.Slot
+	post   social.Post
+	slot   store.Slot
+	thread string // of a reply, if its row records it
 }
 
 // Estimates of the bytes of a view besides its texts.
@@ -38,6 +39,9 @@ func (s *Service) Invalidate(keys []store.Key) {
 			s.recount(schema.First(k))
 		case schema.FamilyUser:
 			s.known.Drop(k.Sort)
+			s.screens.Drop(k.Sort)
+		case schema.FamilyContentFilter, schema.FamilyMutedThread:
+			s.screens.Drop(schema.First(k))
 		case schema.FamilyDiscounted:
 			s.recount(schema.First(k))
 			fallthrough // it may be of a vote
@@ -54,5 +58,5 @@ func (s *Service) Invalidate(keys []store.Key) {
 
 // Caches returns the service's caches by their names in metrics.
 func (s *Service) Caches() map[string]cache.Measured {
-	return map[string]cache.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results, "encoded_pages": s.pages}
+	return map[string]cache.Measured{"posts": s.cache, "post_counts": s.tallies, "post_marks": s.marksOf, "authors": s.known, "polls": s.results, "filters": s.screens, "encoded_pages": s.pages}
 }

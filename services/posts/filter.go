@@ -82,6 +82,9 @@ func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []resol
 			return err
 		}
 	}
+	if err := s.hideFiltered(ctx, viewer, seen, contextOf(f)); err != nil {
+		return err
+	}
 	if f.Searchable {
 		if err := s.hideUnsearchable(ctx, seen); err != nil {
 			return err

@@ -65,7 +65,7 @@ func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string
 		return last.shown, nil
 	}
 	p := page{ids: ids, made: s.clock.now.Load(), slots: []store.Slot{schema.User(viewer.User).Slot}}
-	keep := again && s.depend(ctx, &p, ids, referenceDepth)
+	keep := again && !s.expiring(ctx, viewer) && s.depend(ctx, &p, ids, referenceDepth)
 	shown, _, err := s.Fresh(ctx, viewer, ids, f)
 	if keep && err == nil && s.holds(ctx, p) {
 		slices.Sort(p.slots)

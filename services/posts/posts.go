@@ -39,6 +39,8 @@ type Config struct {
 	Relations Relations
 	// Policy vets what members write. If nil, everything is allowed.
 	Policy Policy
+	// Upgrading reports whether the cluster has a node of an earlier release. Nil means never.
+	Upgrading func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Current reports whether this node owns a slot and has applied all writes of ctx's
@@ -66,6 +68,8 @@ type Service struct {
 	tallies       *cache.Cache[counted]
 	marksOf       *cache.Cache[marked]
 	known         *cache.Cache[account]
+	screens       *cache.Cache[screens]
+	upgrading     func() bool // may be nil
 	results       *cache.Cache[result]
 	pages         *cache.Cache[page]
 	clock         *clock
@@ -84,20 +88,22 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
-	var errs [6]error
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, upgrading: cfg.Upgrading, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
+	var errs [7]error
 	s.cache, errs[0] = cache.New(cfg.CacheBytes, weigh)
 	s.tallies, errs[1] = cache.New(cfg.CacheBytes/4, weighCount)
 	s.marksOf, errs[2] = cache.New(cfg.CacheBytes/4, weighMarked)
 	s.known, errs[3] = cache.New(cfg.CacheBytes/8, weighAccount)
 	s.results, errs[4] = cache.New(cfg.CacheBytes/8, weighResult)
 	s.pages, errs[5] = cache.New(cfg.CacheBytes/4, weighPage)
+	s.screens, errs[6] = cache.New(cfg.CacheBytes/4, weighScreens)
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("make caches of posts: %w", err)
 	}
 	s.cache.Subscribe(cfg.Subscriptions, schema.FamilyPost)
 	s.marksOf.Subscribe(cfg.Subscriptions, markKinds[:]...)
 	s.known.Subscribe(cfg.Subscriptions, schema.FamilyUser)
+	s.screens.Subscribe(cfg.Subscriptions, schema.FamilyUser, schema.FamilyContentFilter, schema.FamilyMutedThread)
 	return s, nil
 }
 

@@ -62,6 +62,7 @@ func (s *Service) ByAuthor(ctx context.Context, viewer social.Identity, ref stri
 	if err != nil {
 		return none, err
 	}
+	f.Context = social.InAccount
 	return s.listed(ctx, viewer, schema.FamilyAuthorPost, author, f, cut)
 }
 
@@ -246,5 +247,5 @@ func newView(id string, slot store.Slot, row crdt.Row) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &view{post: p, slot: slot}, nil
+	return &view{post: p, slot: slot, thread: schema.TextOf(row, schema.FieldThread)}, nil
 }

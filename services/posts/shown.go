@@ -18,8 +18,9 @@ type resolved struct {
 	original *view
 	absent   bool
 	parent   *view
-	quoted   *view        // set like parent
-	poll     *social.Poll // set by addPolls
+	quoted   *view                // set like parent
+	poll     *social.Poll         // set by addPolls
+	in       social.FilterContext // of the list that shows it, if that has one
 }
 
 // subject returns the post itself, or the original of a repost. Likes and counts refer to
@@ -187,7 +188,7 @@ func (s *Service) complete(ctx context.Context, viewer social.Identity, seen []r
 			next++
 		}
 	}
-	return shown, nil
+	return shown, s.annotate(ctx, viewer, seen, shown)
 }
 
 // optional turns ErrUnavailable into an empty result.

@@ -45,7 +45,11 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	if err != nil {
 		return none, err
 	}
-	shown, err := s.show(ctx, viewer, slices.Concat(ancestors, []resolved{root}, w.found))
+	all := slices.Concat(ancestors, []resolved{root}, w.found)
+	for i := range all {
+		all[i].in = social.InThread
+	}
+	shown, err := s.show(ctx, viewer, all)
 	if err != nil {
 		return none, err
 	}
@@ -149,7 +153,7 @@ func (w *walk) wanted(ctx context.Context, ids []string) ([]resolved, error) {
 	if err != nil {
 		return nil, err
 	}
-	return seen, w.hideMuted(ctx, w.viewer, seen)
+	return seen, w.sift(ctx, w.viewer, seen, social.PostFilter{Unmuted: true, Context: social.InThread})
 }
 
 func (w *walk) into(ctx context.Context, id string, from []string) (stopped bool, err error) {

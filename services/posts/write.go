@@ -49,7 +49,12 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 	if err != nil {
 		return social.Post{}, err
 	}
+	thread, err := s.threadField(ctx, p)
+	if err != nil {
+		return social.Post{}, err
+	}
 	write := creation(p, answered)
+	write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
 	if err := remember(ctx, &write, p.ID); err != nil {
 		return social.Post{}, err
 	}

@@ -19,12 +19,16 @@ const (
 	NotifyFriendRequest NotificationKind = "friend_request"
 	NotifyFriendAccept  NotificationKind = "friend_accept"
 	NotifyFollowRequest NotificationKind = "follow_request"
+	NotifyQuote         NotificationKind = "quote"
+	NotifyPoll          NotificationKind = "poll" // a poll ended that the user made or voted in
+	NotifyEdit          NotificationKind = "edit" // of a post that the user reposted
 )
 
 // NotificationKinds are all kinds, in the order in which they are listed.
 func NotificationKinds() []NotificationKind {
 	return []NotificationKind{
 		NotifyMention, NotifyReply, NotifyLike, NotifyRepost, NotifyFollow, NotifyFriendRequest, NotifyFriendAccept, NotifyFollowRequest,
+		NotifyQuote, NotifyPoll, NotifyEdit,
 	}
 }
 
@@ -49,6 +53,9 @@ type NotificationPreferences struct {
 	FriendRequest NotifyFrom `json:"friend_request,omitempty" enum:"all,following,off"`
 	FriendAccept  NotifyFrom `json:"friend_accept,omitempty" enum:"all,following,off"`
 	FollowRequest NotifyFrom `json:"follow_request,omitempty" enum:"all,following,off"`
+	Quote         NotifyFrom `json:"quote,omitempty" enum:"all,following,off"`
+	Poll          NotifyFrom `json:"poll,omitempty" enum:"all,following,off"`
+	Edit          NotifyFrom `json:"edit,omitempty" enum:"all,following,off"`
 }
 
 // Of returns a pointer to the preference for a kind, or nil for an unknown kind.
@@ -70,6 +77,12 @@ func (p *NotificationPreferences) Of(k NotificationKind) *NotifyFrom {
 		return &p.FriendAccept
 	case NotifyFollowRequest:
 		return &p.FollowRequest
+	case NotifyQuote:
+		return &p.Quote
+	case NotifyPoll:
+		return &p.Poll
+	case NotifyEdit:
+		return &p.Edit
 	}
 	return nil
 }
@@ -78,11 +91,11 @@ func (p *NotificationPreferences) Of(k NotificationKind) *NotifyFrom {
 // several acts has the id and the time of the newest.
 type Notification[P any] struct {
 	ID        string           `json:"id"`
-	Kind      NotificationKind `json:"kind" enum:"mention,reply,like,repost,follow,friend_request,friend_accept,follow_request"`
+	Kind      NotificationKind `json:"kind" enum:"mention,reply,like,repost,follow,friend_request,friend_accept,follow_request,quote,poll,edit" doc:"poll: a poll that you made or voted in has ended. edit: a post that you reposted was edited. A direct message is a mention or reply whose post is direct."`
 	GroupKey  string           `json:"group_key,omitempty" doc:"The same for all notifications that are combined into one item: likes of one post, reposts of one post, follows on one day (UTC)."`
 	Actors    []User           `json:"actors" nullable:"false" doc:"The accounts that did it: at most three, newest first."`
 	Count     int              `json:"count" doc:"The number of accounts that did it."`
-	Post      P                `json:"post,omitempty" doc:"The post that was liked or reposted, or that mentions or replies to you."`
+	Post      P                `json:"post,omitempty" doc:"The post that was liked, reposted or edited, that mentions, quotes or replies to you, or whose poll has ended."`
 	CreatedAt time.Time        `json:"created_at"`
 	Read      bool             `json:"read"`
 }
@@ -97,6 +110,9 @@ func ActOf(notification []byte) string {
 	if err := json.Unmarshal(notification, &n); err != nil || n.Kind == "" || len(n.Actors) != 1 {
 		return ""
 	}
+	if n.Kind == NotifyEdit { // each edit is another act
+		return n.ID
+	}
 	return string(n.Kind) + " " + n.Actors[0].ID + " " + n.Post.ID
 }
 
@@ -108,6 +124,33 @@ const ActTime = 24 * time.Hour
 type NotificationPage[P any] struct {
 	Page[Notification[P]]
 	Unread int `json:"unread" doc:"The number of unread notifications on all pages, counted before they are combined; at most 100."`
+}
+
+// NotificationQuery selects and groups notifications. The zero value selects all, one by one.
+type NotificationQuery struct {
+	Kinds   []NotificationKind // if not nil, only these
+	Actor   string             // only those caused by the account with this id
+	Group   string             // only those with this group key
+	Grouped []NotificationKind // the kinds to combine, of likes, reposts and follows
+}
+
+// The timelines that have a Marker.
+const (
+	HomeMarker          = "home"
+	NotificationsMarker = "notifications"
+)
+
+// Marker says how far an account has read a timeline, on any of its devices.
+type Marker struct {
+	LastReadID string    `json:"last_read_id"`
+	Version    int       `json:"version" doc:"Grows each time the marker is set."`
+	UpdatedAt  time.Time `json:"updated_at"`
+}
+
+// Markers holds the markers that an account has set.
+type Markers struct {
+	Home          *Marker `json:"home,omitempty"`
+	Notifications *Marker `json:"notifications,omitempty"`
 }
 
 // ChannelMessage is a message that an account published in a channel.

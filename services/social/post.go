@@ -50,6 +50,7 @@ type Post struct {
 	Quoted        *Post         `json:"quoted,omitempty" doc:"That post, without counts, its poll, and what it answers or quotes."`
 	Counts        *PostCounts   `json:"counts,omitempty" doc:"The same for every reader: they include accounts that you block, and leave out suspended accounts and the replies of silenced ones. They may lag briefly, and by a few seconds above a thousand."`
 	Viewer        *PostViewer   `json:"viewer,omitempty" doc:"What you have done with the post."`
+	Filtered      []FilterMatch `json:"filtered,omitempty" nullable:"false" doc:"Your filters that match the post. In a list that has a context, only those for that context."`
 	Reposted      *Post         `json:"reposted,omitempty" doc:"The reposted post."`
 }
 
@@ -144,6 +145,7 @@ type PostViewer struct {
 	Liked      bool `json:"liked"`
 	Reposted   bool `json:"reposted"`
 	Bookmarked bool `json:"bookmarked,omitempty"`
+	Muted      bool `json:"muted,omitempty" doc:"You have muted the thread of the post."`
 }
 
 // PostVersion is a former or the current text of a post.
@@ -161,6 +163,9 @@ type PostFilter struct {
 	Replies *bool     // only replies, or none
 	Public  bool      // only public posts, without reposts
 	Unmuted bool      // without posts of accounts, or with words, that the viewer mutes
+	// Context says which of the viewer's filters apply. If it is empty, Unmuted implies InPublic or,
+	// with Followed, InHome.
+	Context FilterContext
 	// Followed selects what belongs in the viewer's home timeline: posts of accounts that
 	// the viewer follows, the viewer's own, and public posts with a hashtag that the viewer follows.
 	Followed bool

@@ -35,6 +35,7 @@ const (
 	MarkLike     MarkKind = "like"
 	MarkBookmark MarkKind = "bookmark"
 	MarkPin      MarkKind = "pin"
+	MarkThread   MarkKind = "muted-thread"
 )
 
 // Imported is the result of an import.
@@ -50,6 +51,8 @@ type Imported struct {
 	Friends   int    `json:"friends" doc:"Accounts now friends or asked to be, including those that already were."`
 	Blocks    int    `json:"blocks" doc:"Accounts now blocked, including those that already were."`
 	Mutes     int    `json:"mutes" doc:"Accounts now muted, including those that already were."`
+	Threads   int    `json:"muted_threads,omitempty" doc:"Threads now muted, including those that already were."`
+	Filters   int    `json:"filters,omitempty" doc:"Filters now present, including those that already were."`
 	Lists     int    `json:"lists" doc:"Lists created."`
 	Members   int    `json:"list_members" doc:"Accounts now on lists, including those that already were."`
 	Tags      int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`

@@ -191,7 +191,7 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 		}) {
 			return im.flushEdits(ctx)
 		}
-	case string(social.MarkLike), string(social.MarkBookmark), string(social.MarkPin):
+	case string(social.MarkLike), string(social.MarkBookmark), string(social.MarkPin), string(social.MarkThread):
 		if wait(im, &im.waitingMarks[slices.Index(marks[:], social.MarkKind(l.Type))], l.Type, b, func(l markLine) string { return l.Post }) {
 			return im.flushMarks(ctx)
 		}
@@ -205,6 +205,8 @@ func (im *importing) take(ctx context.Context, b []byte) error {
 		return im.relate(ctx, l.Type, b)
 	case typeList:
 		return im.list(ctx, b)
+	case typeFilter:
+		return im.filter(ctx, b)
 	case typeMember:
 		if wait(im, &im.waitingMembers, typeMember, b, func(l memberLine) member { return member{l.List, l.person} }) {
 			return im.flushMembers(ctx)

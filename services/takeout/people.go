@@ -83,7 +83,7 @@ func (im *importing) flushMarks(ctx context.Context) (err error) {
 	if err := im.flushPosts(ctx); err != nil {
 		return err
 	}
-	for n, taken := range [len(marks)]*int{&im.done.Likes, &im.done.Bookmarks, &im.done.Pins} {
+	for n, taken := range [len(marks)]*int{&im.done.Likes, &im.done.Bookmarks, &im.done.Pins, &im.done.Threads} {
 		reasons := make([]string, len(im.waitingMarks[n].items))
 		for i, id := range im.waitingMarks[n].items {
 			if reasons[i], err = refused(im.posts.ImportMark(ctx, marks[n], im.who, id), social.SkipNoSuchPost); err != nil {

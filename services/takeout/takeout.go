@@ -65,6 +65,12 @@ type Lists interface {
 	Imported(ctx context.Context, who social.Identity, id string) (string, error)
 }
 
+// Filters is what the service needs of services/filters.
+type Filters interface {
+	List(ctx context.Context, who social.Identity) ([]social.ContentFilter, error)
+	Import(ctx context.Context, who social.Identity, f social.ContentFilter) error
+}
+
 // Media is what the service needs of services/media.
 type Media interface {
 	Copy(ctx context.Context, id string, w io.Writer) error
@@ -74,17 +80,18 @@ type Media interface {
 
 // Service exports and imports accounts. It is safe for concurrent use.
 type Service struct {
-	users Users
-	posts Posts
-	graph Graph
-	lists Lists
-	media Media
-	now   func() time.Time
+	users   Users
+	posts   Posts
+	graph   Graph
+	lists   Lists
+	filters Filters
+	media   Media
+	now     func() time.Time
 }
 
 // New returns the service. Now is the wall clock.
-func New(users Users, posts Posts, graph Graph, lists Lists, media Media, now func() time.Time) *Service {
-	return &Service{users: users, posts: posts, graph: graph, lists: lists, media: media, now: now}
+func New(users Users, posts Posts, graph Graph, lists Lists, filters Filters, media Media, now func() time.Time) *Service {
+	return &Service{users: users, posts: posts, graph: graph, lists: lists, filters: filters, media: media, now: now}
 }
 
 // The types of lines, in the order in which a file has them.
@@ -104,11 +111,12 @@ const (
 	typeMute      = "mute"
 	typeList      = "list"
 	typeMember    = "list-member" // after its list
+	typeFilter    = "filter"
 	typeEnd       = "end"
 )
 
 // marks are the types of the lines that follow the posts.
-var marks = [...]social.MarkKind{social.MarkLike, social.MarkBookmark, social.MarkPin}
+var marks = [...]social.MarkKind{social.MarkLike, social.MarkBookmark, social.MarkPin, social.MarkThread}
 
 const version = 1
 
@@ -140,6 +148,10 @@ type (
 		Type string `json:"type"`
 		social.User
 		MutedWords []string `json:"muted_words,omitempty"`
+	}
+	filterLine struct {
+		Type string `json:"type"`
+		social.ContentFilter
 	}
 	postLine struct {
 		Type string `json:"type"`

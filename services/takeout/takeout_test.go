@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/filters"
 	"grapevine/services/graph"
 	"grapevine/services/lists"
 	"grapevine/services/media"
@@ -51,7 +52,7 @@ func newWorld(t *testing.T) *world {
 	w.must(err)
 	w.lists = lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph, Now: now})
 	w.media = media.New(media.Config{Rows: w.rows, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}, Now: now}), Dir: t.TempDir()})
-	w.Service = takeout.New(w.users, w.posts, w.graph, w.lists, w.media, now)
+	w.Service = takeout.New(w.users, w.posts, w.graph, w.lists, &filters.Service{Rows: w.rows, Now: now}, w.media, now)
 	return w
 }
 
@@ -242,6 +243,9 @@ func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	old.must(old.posts.Like(t.Context(), ann, own.ID))
 	old.must(old.posts.FollowTag(t.Context(), ann, "tea"))
 	old.must(old.posts.Repost(t.Context(), ann, old.post(bob, social.NewPost{Text: "bob's"}).ID))
+	old.must(old.posts.MuteThread(t.Context(), ann, own.ID))
+	_, err = (&filters.Service{Rows: old.rows, Now: time.Now}).Create(t.Context(), ann, social.NewContentFilter{Title: "wine", Contexts: social.FilterContexts()})
+	old.must(err)
 	w.at = old.at.Add(time.Hour)
 	for _, name := range []string{"bob", "cyd", "dan"} {
 		w.signUp(name)

@@ -104,6 +104,7 @@ func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.Po
 	if who.Anonymous() {
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see who mentions you")
 	}
+	f.Context = social.InNotifications
 	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 		return s.scan(ctx, schema.Of(schema.FamilyMentioned, who.User, after, older, limit))
 	})

@@ -76,7 +76,7 @@ func known(event string, operators bool) bool {
 		return true
 	case social.PostMade:
 		return operators
-	case string(social.NotifyFriendRequest), string(social.NotifyFollowRequest):
+	case string(social.NotifyFriendRequest), string(social.NotifyFollowRequest), string(social.NotifyPoll), string(social.NotifyEdit):
 		return !operators
 	}
 	return slices.Contains(social.NotificationKinds(), social.NotificationKind(event))

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/filters"
 	"grapevine/services/graph"
 	"grapevine/services/jobs"
 	"grapevine/services/jobs/builtin"
@@ -48,6 +49,7 @@ func newWorld(t *testing.T) *world {
 		Jobs: jobs.New(jobs.Config{Rows: w.rows, Now: now}), Posts: texts, Files: kept, Now: now,
 		Takeout: takeout.New(accounts, texts, relations,
 			lists.New(lists.Config{Rows: w.rows, Users: accounts, Relations: relations, Now: now}),
+			&filters.Service{Rows: w.rows, Now: now},
 			media.New(media.Config{Rows: w.rows, Files: kept, Dir: t.TempDir()}), now),
 	}
 	for name, who := range map[string]*social.Identity{"ada": &w.ada, "bob": &w.bob} {

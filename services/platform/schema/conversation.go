@@ -18,6 +18,11 @@ func ConversationRead(user, conversation string) store.Key {
 	return pair(FamilyConversationRead, user, conversation)
 }
 
+// ConversationHidden is the key of the last post of a conversation that a user has removed from the list.
+func ConversationHidden(user, conversation string) store.Key {
+	return ConversationRead(user, conversation+".hidden")
+}
+
 // DirectAdopted is the key of the mark that Direct has the posts which were delivered to a
 // user by nodes that do not write it.
 func DirectAdopted(user string) store.Key { return ConversationRead(user, "*") }

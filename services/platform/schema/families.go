@@ -115,6 +115,15 @@ const (
 	FamilyAppRevoked store.Family = 116
 	FamilyGrant      store.Family = 117
 
+	// Filters, markers, Web Push, and the causes of further notifications.
+	FamilyContentFilter store.Family = 130
+	FamilyMutedThread   store.Family = 131
+	FamilyHomeMarker    store.Family = 132
+	FamilyQuote         store.Family = 133
+	FamilyEdited        store.Family = 134
+	FamilyPollDeadline  store.Family = 135
+	FamilyPollEnded     store.Family = 136
+
 	// Backups.
 	FamilyRestored store.Family = 120
 )
@@ -209,7 +218,7 @@ var kinds = [256]Kind{
 
 	// Notifications, and messages in channels.
 	FamilyNotification: {"notifications", "user/notification",
-		from(FamilyLike, FamilyRepost, FamilyReply, FamilyMentioned, FamilyFollower, FamilyAsked, FamilyApplicant), withPost, nobody, stays, plain, 2},
+		from(FamilyLike, FamilyRepost, FamilyReply, FamilyMentioned, FamilyFollower, FamilyAsked, FamilyApplicant, FamilyQuote, FamilyEdited, FamilyPollEnded), withPost, nobody, stays, plain, 2},
 	FamilyNotificationRead: {"read marker", "user/notification", source, withAccount, leader, stays, plain, 2},
 	FamilyNotifyPreference: {"notification settings", "user/kind", source, withAccount, leader, stays, plain, 2},
 	FamilyPublished:        {"messages in channels", "user/message", source, withAccount, leader, stays, plain, 2},
@@ -217,6 +226,17 @@ var kinds = [256]Kind{
 	FamilyChannel:          {"private channels", "user/private", source, withChannel, leader, stays, plain, 3},
 	FamilyChannelMember:    {"members of channels", "user/private/member", source, withChannel, leader, stays, private, 3},
 	FamilyJoined:           {"channels joined", "user/owner/private", reverseOf(FamilyChannelMember), withChannel, leader, stays, private, 3},
+
+	// What a reader does not want to see, and how far the reader has come.
+	FamilyContentFilter: {"filters", "user/filter/part", source, withAccount, leader, imported, private, 4},
+	FamilyMutedThread:   {"muted threads", "user/thread", source, withAccount, leader, imported, private, 4},
+	FamilyHomeMarker:    {"home marker", "user/timeline", source, withAccount, leader, stays, private, 4},
+
+	// Quotes, edits and the ends of polls, as causes of notifications. A deadline lies in the slot of its post.
+	FamilyQuote:        {"quotes", "post/quote", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 4},
+	FamilyEdited:       {"edits of reposted posts", "user/post", causedBy(FamilyEdit), withPost, leader, stays, plain, 4},
+	FamilyPollDeadline: {"deadline of a poll", "deadline/post", from(FamilyAuthorPost), withPost, leader, stays, indexed, 4},
+	FamilyPollEnded:    {"ended polls", "user/post", causedBy(FamilyPollDeadline), withPost, leader, stays, private, 4},
 
 	// Moderation. A report lies in the slot of its id, and goes with its row under the account.
 	FamilyReport:    {"report", "state/report", source, withAccount, nobody, stays, indexed, 3},

@@ -28,6 +28,7 @@ const (
 	FieldDefaultLanguage   uint8 = 21
 	FieldDefaultSensitive  uint8 = 22
 	FieldFollowsTags       uint8 = 23 // the account has followed a hashtag at some time
+	FieldFilters           uint8 = 30 // the account has had filters or muted threads at some time
 )
 
 // The fields of a credential row besides FieldUsername, which is there because the row
@@ -79,6 +80,7 @@ const (
 	FieldUnlisted      uint8 = 11 // of an author post row, too: see visibilityNumber
 	FieldLanguage      uint8 = 12
 	FieldMediaDuration uint8 = 15 // of its video or sound
+	FieldThread        uint8 = 21 // of a reply: the id of the first post above it
 	FieldRepostOf      uint8 = 20
 	FieldImported      uint8 = 32
 )
@@ -91,7 +93,21 @@ const (
 	FieldMentions    uint8 = 21
 	FieldReplyTo     uint8 = 22
 	FieldReplyAuthor uint8 = 23
+	FieldQuoted      uint8 = 30
+	FieldPollEnd     uint8 = 31
 )
+
+// The fields of a notification row.
+const (
+	FieldKind      uint8 = 1 // if the record has no number for it: see Notifying
+	FieldDismissed uint8 = 2
+)
+
+// FieldVersion counts, on the row of a marker, how often it was moved.
+const FieldVersion uint8 = 1
+
+// FieldFilterPart has the Document of a filter's rule, keyword or post.
+const FieldFilterPart uint8 = 1
 
 // FieldTitle is the title of a renamed list.
 const FieldTitle uint8 = 1
@@ -172,7 +188,7 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyUser: {
 		FieldDisplayName: "display name", FieldBio: "bio", FieldAvatar: "avatar", FieldUsername: "username",
 		FieldSignedUp: "sign-up repeated", FieldHeader: "header", FieldProfile: "fields of the profile",
-		FieldLocked: "locked", FieldUnsearchable: "unsearchable", FieldMutedWords: "muted words",
+		FieldLocked: "locked", FieldUnsearchable: "unsearchable", FieldMutedWords: "muted words", FieldFilters: "has filters",
 		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "waits for approval",
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
 		FieldFollowsTags: "follows hashtags",
@@ -190,15 +206,20 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
-		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned",
+		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
 		FieldUnlisted: "unlisted", FieldLanguage: "language",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions"},
 	FamilyAuthorPost: {
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the answered post",
+		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
 		FieldUnlisted: "unlisted",
 	},
-	FamilyList: {FieldTitle: "title"},
+	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed"},
+	FamilyNotificationRead: {FieldVersion: "version"},
+	FamilyHomeMarker:       {FieldVersion: "version"},
+	FamilyContentFilter:    {FieldFilterPart: "content"},
+	FamilyList:             {FieldTitle: "title"},
 	FamilyWebhook: {
 		FieldWebhookURL: "address", FieldWebhookEvents: "events", FieldWebhookDescription: "description",
 		FieldWebhookKeys: "keys", FieldWebhookDisabled: "disabled", FieldWebhookRestored: "restored",

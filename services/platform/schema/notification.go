@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/zeebo/xxh3"
 
@@ -26,7 +28,39 @@ func NotificationRead(user, upTo string) store.Key { return pair(FamilyNotificat
 // of. Each kind has its own row: of two changes to one kind the later wins, and changes
 // to different kinds both take effect.
 func NotifyPreference(user string, kind social.NotificationKind) store.Key {
+	if !slices.Contains(notificationKinds[:], kind) {
+		kind = laterKind + kind
+	}
 	return pair(FamilyNotifyPreference, user, string(kind))
+}
+
+// laterKind makes the preferences for kinds without a number sort last. Earlier releases read only as
+// many rows as they know kinds.
+const laterKind = "~"
+
+// PreferenceKind returns the kind in a key of NotifyPreference.
+func PreferenceKind(k store.Key) social.NotificationKind {
+	return social.NotificationKind(strings.TrimPrefix(Other(k), laterKind))
+}
+
+// Edited is the key of the latest edit of a post that a user had reposted before.
+func Edited(user, post string) store.Key { return pair(FamilyEdited, user, post) }
+
+// PollEnded is the key of the end of a poll that a user made or voted in.
+func PollEnded(user, post string) store.Key { return pair(FamilyPollEnded, user, post) }
+
+// HomeMarker is the key of how far a user has read the home timeline. Its value is the id of a post.
+func HomeMarker(user string) store.Key { return pair(FamilyHomeMarker, user, social.HomeMarker) }
+
+// Marking returns the mutation that writes a row of HomeMarker or NotificationRead.
+func Marking(k store.Key, value []byte, version int) store.Mutation {
+	return store.Mutation{Key: k, Op: store.Put, Value: value, Fields: []store.FieldValue{Text(FieldVersion, strconv.Itoa(version))}}
+}
+
+// MarkerVersion reads the version of such a row. It is 0 if an earlier release wrote the row.
+func MarkerVersion(row crdt.Row) int {
+	version, _ := strconv.Atoi(TextOf(row, FieldVersion))
+	return version
 }
 
 // Versions of the records of notifications.
@@ -83,8 +117,8 @@ func DecodeCause(row crdt.Row) (Cause, error) {
 type Told struct {
 	Kind    social.NotificationKind
 	Actor   string
-	Post    string // liked, reposted, mentioning or replying; empty for other kinds
-	Answers string // for a reply: the user's post that it replies to
+	Post    string // the post that is shown; empty for follows and friendships
+	Answers string // for a reply or a quote: the user's post that it refers to
 }
 
 type toldRecord struct {
@@ -121,6 +155,12 @@ func (t Told) Cause(user string) store.Key {
 		return Reply(t.Answers, t.Post)
 	case social.NotifyMention:
 		return Mentioned(user, t.Post)
+	case social.NotifyQuote:
+		return Quote(t.Answers, t.Post)
+	case social.NotifyEdit:
+		return Edited(user, t.Post)
+	case social.NotifyPoll:
+		return PollEnded(user, t.Post)
 	case social.NotifyFollow:
 		return Follower(user, t.Actor)
 	case social.NotifyFollowRequest:
@@ -139,15 +179,23 @@ func (t Told) About() string {
 	return t.Answers
 }
 
+// Notifying returns the mutation that writes a notification.
+//
+// Earlier releases fail on a kind whose number they do not know. So later kinds have none: they are
+// recorded as mentions, with the real kind in a field. An earlier release finds no mention with
+// their id, and skips them as it does one that was taken back.
+func Notifying(user, id string, t Told) store.Mutation {
+	m := store.Mutation{Key: Notification(user, id), Op: store.Put, Value: EncodeTold(t)}
+	if !slices.Contains(notificationKinds[:], t.Kind) {
+		m.Fields = []store.FieldValue{Text(FieldKind, string(t.Kind))}
+	}
+	return m
+}
+
 // EncodeTold returns the value of a notification row.
 func EncodeTold(t Told) []byte {
-	rec := toldRecord{Version: toldVersion, Actor: t.Actor, Post: t.Post, Answers: t.Answers}
-	for n, kind := range notificationKinds {
-		if n > 0 && kind == t.Kind {
-			rec.Kind = uint8(n)
-		}
-	}
-	return encode(rec)
+	kind := max(slices.Index(notificationKinds[:], t.Kind), 1)
+	return encode(toldRecord{Version: toldVersion, Kind: uint8(kind), Actor: t.Actor, Post: t.Post, Answers: t.Answers})
 }
 
 // DecodeTold reads a notification row.
@@ -163,7 +211,11 @@ func DecodeTold(row crdt.Row) (Told, error) {
 	if rec.Kind == 0 || int(rec.Kind) >= len(notificationKinds) {
 		return Told{}, fmt.Errorf("%w: notification of kind %d", ErrMalformed, rec.Kind)
 	}
-	return Told{Kind: notificationKinds[rec.Kind], Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
+	kind := notificationKinds[rec.Kind]
+	if later := social.NotificationKind(TextOf(row, FieldKind)); later != "" && slices.Contains(social.NotificationKinds(), later) {
+		kind = later
+	}
+	return Told{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
 }
 
 // ReadMark is the set of notifications that were read. A single time would not do: a

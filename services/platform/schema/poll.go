@@ -3,12 +3,25 @@ package schema
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
 	"grapevine/store"
 )
+
+// PollDeadline is the key of a poll that has not been closed yet. The keys sort by the time at which
+// their polls end, which is rounded up to the millisecond.
+func PollDeadline(post string, end time.Time) store.Key {
+	return store.Key{Slot: slot(post), Family: FamilyPollDeadline, Sort: fmt.Sprintf("%015d", end.UnixMilli()+1) + separator + post}
+}
+
+// Deadline returns the time in a key of PollDeadline.
+func Deadline(k store.Key) time.Time {
+	ms, _ := strconv.ParseInt(First(k), 10, 64) // a malformed key is overdue
+	return time.UnixMilli(ms)
+}
 
 // Choices reads the row of a vote: places in the poll's options, from 0.
 func Choices(vote crdt.Row) (choices []int) {

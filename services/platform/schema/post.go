@@ -39,6 +39,9 @@ func Vote(post, user string) store.Key { return pair(FamilyVote, post, user) }
 // Reply is the key, beside a post, of a reply to it.
 func Reply(post, reply string) store.Key { return pair(FamilyReply, post, reply) }
 
+// Quote is the key, beside a post, of a post that quotes it.
+func Quote(post, quote string) store.Key { return pair(FamilyQuote, post, quote) }
+
 // Uncounted is the key, beside a post's Reply row, that marks the reply as not public. It
 // is left out of the number of replies, which everybody sees.
 func Uncounted(post, reply string) store.Key { return pair(FamilyUncounted, post, reply) }
@@ -104,6 +107,12 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	if answered != "" {
 		m.Fields = append(m.Fields, store.FieldValue{ID: FieldReplyAuthor, Value: []byte(answered)})
 	}
+	if p.Quote != "" {
+		m.Fields = append(m.Fields, Text(FieldQuoted, p.Quote))
+	}
+	if p.Poll != nil {
+		m.Fields = append(m.Fields, Time(FieldPollEnd, p.Poll.EndsAt))
+	}
 	return m
 }
 
@@ -113,6 +122,8 @@ type Links struct {
 	Mentions    []string
 	ReplyTo     string
 	ReplyAuthor string // of ReplyTo
+	Quote       string
+	PollEnd     time.Time // zero without a poll
 }
 
 // DecodeLinks reads an author post row.
@@ -127,6 +138,7 @@ func DecodeLinks(row crdt.Row) (l Links, err error) {
 	l.ReplyTo = string(f.Value)
 	f, _ = row.Field(FieldReplyAuthor)
 	l.ReplyAuthor = string(f.Value)
+	l.Quote, l.PollEnd = TextOf(row, FieldQuoted), TimeOf(row, FieldPollEnd)
 	return l, nil
 }
 

@@ -48,6 +48,8 @@ var acts = []struct {
 	{3, (*Player).protects},
 	{5, (*Player).decides},
 	{1, (*Player).mutesWord},
+	{3, mark("mute a thread", (*client.Client).MuteThread, (*Model).muteThread)},
+	{2, mark("unmute a thread", (*client.Client).UnmuteThread, func(m *Model, u string, w *post) { delete(m.users[u].mutedThreads, w.thread) })},
 	{4, (*Player).asks},
 	{6, (*Player).votes},
 	{3, (*Player).pins},

@@ -111,6 +111,12 @@ func (p *Player) mutesWord(ctx context.Context, user, _ string) error {
 	return p.act(ctx, user, "mute a word", true, func(c *client.Client) error { return c.MuteWords(ctx, w) }, func() { p.Model.users[user].mutedWord = w })
 }
 
+func (m *Model) muteThread(user string, w *post) {
+	if _, muted := m.users[user].mutedThreads[w.thread]; !muted {
+		m.users[user].mutedThreads[w.thread] = m.tick
+	}
+}
+
 // dislikes reports whether a post of another has the word that a user mutes.
 func (u *user) dislikes(p *post) bool {
 	return u.mutedWord != "" && p.author != u.id && slices.Contains(strings.Fields(p.text()), u.mutedWord)

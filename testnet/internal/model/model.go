@@ -27,7 +27,8 @@ type user struct {
 
 	silenced, suspended  bool
 	locked, unsearchable bool
-	applied              set // locked users whom this one asks to follow
+	applied              set            // locked users whom this one asks to follow
+	mutedThreads         map[string]int // with the number of notifications when each was muted
 	mutedWord            string
 }
 
@@ -45,6 +46,7 @@ type post struct {
 	warning, quote    string
 	sensitive, pinned bool
 	bookmarks         set            // ids of users
+	thread            string         // the id of its first post
 	votes             map[string]int // by user; nil without a poll
 }
 
@@ -82,7 +84,7 @@ func (m *Model) SignUp(u social.User) {
 	m.users[u.ID] = &user{
 		id: u.ID, name: u.Username, display: u.DisplayName, bio: u.Bio,
 		follows: set{}, blocks: set{}, mutes: set{}, agreed: set{}, applied: set{},
-		told: map[cause]told{}, prefers: map[social.NotificationKind]social.NotifyFrom{},
+		mutedThreads: map[string]int{}, told: map[cause]told{}, prefers: map[social.NotificationKind]social.NotifyFrom{},
 	}
 }
 
@@ -110,14 +112,14 @@ func (m *Model) readers(p social.Post) []string {
 
 // Post adds a post or repost.
 func (m *Model) Post(p social.Post) {
-	answered := ""
+	answered, thread := "", p.ID
 	if to := m.posts[p.ReplyTo]; to != nil {
-		answered = to.author
+		answered, thread = to.author, to.thread
 	}
 	m.posts[p.ID] = &post{
 		id: p.ID, author: p.Author, replyTo: p.ReplyTo, repostOf: p.RepostOf, texts: []string{p.Text},
 		visibility: p.Visibility, mentions: m.readers(p), answered: answered, named: map[string]told{}, likes: set{}, reposts: map[string]string{},
-		warning: p.ContentWarning, quote: p.Quote, bookmarks: set{},
+		warning: p.ContentWarning, quote: p.Quote, thread: thread, bookmarks: set{},
 	}
 	if p.Poll != nil {
 		m.posts[p.ID].votes = map[string]int{}
@@ -134,6 +136,7 @@ func (m *Model) Post(p social.Post) {
 func (m *Model) edit(id, text string) {
 	p := m.posts[id]
 	p.texts = append(p.texts, text)
+	defer m.tellOfEdit(p, m.tick)
 	if p.visibility == social.Direct {
 		return
 	}
@@ -148,6 +151,7 @@ func (m *Model) deletePost(id string) {
 	if original := m.posts[p.repostOf]; original != nil {
 		delete(original.reposts, p.author)
 		m.untell(original.author, cause{kind: social.NotifyRepost, actor: p.author, post: original.id})
+		m.untell(p.author, cause{kind: social.NotifyEdit, actor: original.author, post: original.id})
 	}
 	for author, repost := range p.reposts {
 		delete(m.posts, repost)

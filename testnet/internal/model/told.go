@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"grapevine/services/social"
 )
@@ -63,6 +64,7 @@ func (m *Model) untellAll(of func(c cause) bool) {
 // tellOfPost notifies the users whom a new post concerns. The author of the post that it
 // replies to is not notified of a mention as well.
 func (m *Model) tellOfPost(p *post) {
+	before := m.tick
 	switch {
 	case p.repostOf != "":
 		m.tell(m.posts[p.repostOf].author, cause{kind: social.NotifyRepost, actor: p.author, post: p.repostOf})
@@ -71,6 +73,34 @@ func (m *Model) tellOfPost(p *post) {
 		m.tell(m.posts[p.replyTo].author, cause{kind: social.NotifyReply, actor: p.author, post: p.id, answers: p.replyTo})
 	}
 	m.tellOfMentions(p, nil)
+	if quoted := m.posts[p.quote]; quoted != nil {
+		m.tellAlso(quoted.author, cause{kind: social.NotifyQuote, actor: p.author, post: p.id, answers: p.quote}, before)
+	}
+}
+
+// tellOfEdit notifies those who have reposted a post, in place of an earlier edit. Before is the
+// number of notifications before the edit.
+func (m *Model) tellOfEdit(p *post, before int) {
+	c := cause{kind: social.NotifyEdit, actor: p.author, post: p.id}
+	for user := range p.reposts {
+		m.untell(user, c)
+		m.tellAlso(user, c, before)
+	}
+}
+
+// tellAlso is tell for an act that may have notified the user already, after the first before
+// notifications. The two have the same time, so the rest of their ids decides their order.
+func (m *Model) tellAlso(user string, c cause, before int) {
+	m.tell(user, c)
+	rest := func(c cause) string { return social.DerivedID(0, time.UnixMilli(0), string(c.kind), c.post, c.actor) }
+	if u := m.users[user]; u != nil && c.actor != user {
+		for other, t := range u.told {
+			if t.at > before && rest(other) > rest(c) {
+				u.told[other], u.told[c] = u.told[c], t
+				return
+			}
+		}
+	}
 }
 
 // tellOfMentions notifies the users whom a post mentions, and removes the notifications
@@ -107,6 +137,10 @@ func (m *Model) inbox(user string) []notice {
 	for c, t := range u.told {
 		from := u.prefers[c.kind]
 		hidden := m.blocked(user, c.actor) || m.withheld(user, c.actor) || u.mutes[c.actor] || c.post != "" && (!m.sees(user, c.post) || !m.unmuted(user, c.post))
+		if p := m.posts[c.post]; p != nil {
+			since, muted := u.mutedThreads[p.thread]
+			hidden = hidden || muted && t.at > since
+		}
 		if !hidden && from != social.NotifyOff && (from != social.NotifyFollowing || u.follows[c.actor]) {
 			all = append(all, notice{c, t})
 		}

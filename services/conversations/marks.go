@@ -1,0 +1,94 @@
+package conversations
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// countedPosts is how many of an account's newest direct posts Unread looks through.
+const countedPosts = 5 * chunk
+
+// Unread counts who's unread conversations, up to social.MaxUnread. It loads no posts while all
+// conversations are read.
+func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) {
+	if who.Anonymous() {
+		return 0, anonymous()
+	}
+	rows, err := s.scan(ctx, who, "", true, countedPosts)
+	if err != nil {
+		return 0, err
+	}
+	// Posts before the user's own latest one in a conversation cannot make it unread.
+	var received []entry
+	answered := map[string]bool{}
+	for _, e := range rows {
+		if answered[e.Conversation] = answered[e.Conversation] || e.By == who.User; !answered[e.Conversation] {
+			received = append(received, e)
+		}
+	}
+	if received, err = s.listed(ctx, who, received); err != nil {
+		return 0, err
+	}
+	found := latest{Service: s, who: who, met: map[string]bool{}}
+	err = found.look(ctx, slices.DeleteFunc(received, func(e entry) bool { return !e.unread }), "")
+	return min(len(found.last), social.MaxUnread), err
+}
+
+// Get returns one of who's conversations, or NotFound if there is none or it is hidden.
+func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Conversation[*social.Post], error) {
+	newest, err := s.newest(ctx, who, id)
+	if err != nil {
+		return shown{}, err
+	}
+	posts, err := s.posts.Select(ctx, who, []string{newest}, unmuted)
+	if err != nil {
+		return shown{}, err
+	}
+	var last []entry
+	if p := posts[0]; p != nil {
+		if last, err = s.listed(ctx, who, []entry{{id: p.ID, Directed: schema.Directed{Conversation: id, By: p.Author}, post: p}}); err != nil {
+			return shown{}, err
+		}
+	}
+	if len(last) == 0 {
+		return shown{}, noConversation(id)
+	}
+	found, err := s.show(ctx, who, last)
+	if err != nil {
+		return shown{}, err
+	}
+	return found[0], nil
+}
+
+// MarkUnread makes one of who's conversations unread again, unless its last post is who's own.
+func (s *Service) MarkUnread(ctx context.Context, who social.Identity, id string) error {
+	if _, err := s.newest(ctx, who, id); err != nil {
+		return err
+	}
+	return s.mark(ctx, store.Mutation{Key: schema.ConversationRead(who.User, id), Op: store.Remove})
+}
+
+// Hide removes a conversation from who's list until it has another post. Its posts stay.
+func (s *Service) Hide(ctx context.Context, who social.Identity, id string) error {
+	newest, err := s.newest(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	return s.mark(ctx, store.Mutation{Key: schema.ConversationHidden(who.User, id), Op: store.Put, Value: []byte(newest)})
+}
+
+func (s *Service) mark(ctx context.Context, m store.Mutation) error {
+	if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{m}}); err != nil {
+		return fmt.Errorf("mark a conversation: %w", err)
+	}
+	return nil
+}
+
+func noConversation(id string) error {
+	return social.Errorf(social.NotFound, "you have no conversation %.40q", id)
+}

@@ -1,0 +1,120 @@
+package fanout
+
+import (
+	"context"
+
+	"grapevine/crdt"
+	"grapevine/crdt/hlc"
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+// An edit of a post concerns those who reposted it, and the end of a poll its author and voters. Each
+// of them gets a row in their own slot, from which the notification is derived like any other.
+
+// edited tells those of some reposters, given by their rows beside a post, who had reposted it before its
+// latest edit. Both an edit and a repost call it, since they may arrive in either order.
+func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, reposts ...store.Entry) error {
+	edit, ok := post.Field(schema.FieldEdit)
+	if !ok {
+		return nil
+	}
+	p, err := schema.DecodePost(id, post)
+	if err != nil {
+		return err
+	}
+	var keys []store.Key
+	for _, e := range reposts {
+		reposted, err := schema.DecodeCause(e.Row)
+		if err != nil {
+			return err
+		}
+		if reposted.At < edit.Time {
+			keys = append(keys, schema.Edited(schema.Other(e.Key), id))
+		}
+	}
+	return d.concern(ctx, schema.Cause{At: edit.Time, By: p.Author}, keys...)
+}
+
+// repostArrived tells a reposter of an edit that overtook the repost.
+func (d *derivation) repostArrived(ctx context.Context, repost store.Entry) error {
+	if !repost.Row.Exists() {
+		return nil
+	}
+	id := schema.First(repost.Key)
+	post, err := d.get(schema.Post(id))
+	if err != nil {
+		return err
+	}
+	return d.edited(ctx, id, post, repost)
+}
+
+// deadline records when the poll of a new post ends, or removes what a deleted post's poll left in
+// its slot. An imported poll notifies nobody, and a backup has the deadlines of those that were open.
+func (d *derivation) deadline(ctx context.Context, author, id string, row crdt.Row, links schema.Links, listed bool) error {
+	key := schema.PollDeadline(id, links.PollEnd)
+	if !listed {
+		return d.add(ctx, present(key, false), present(schema.PollEnded(author, id), false))
+	}
+	at, err := d.toldAt(id, row, links)
+	if err != nil {
+		return err
+	}
+	restored, err := d.restoredAt(key.Slot)
+	if err != nil || at == 0 || at < restored {
+		return err
+	}
+	return d.add(ctx, present(key, true))
+}
+
+// pollClosed tells the author and the voters of a poll whose deadline row was removed, unless the
+// post is gone, too.
+func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
+	id := schema.Other(deadline)
+	row, err := d.get(schema.Post(id))
+	if err != nil || !row.Exists() {
+		return err
+	}
+	p, err := schema.DecodePost(id, row)
+	if err != nil || p.Poll == nil {
+		return err
+	}
+	cause := schema.Cause{At: hlc.At(p.Poll.EndsAt), By: p.Author}
+	if err := d.concern(ctx, cause, schema.PollEnded(p.Author, id)); err != nil {
+		return err
+	}
+	return d.pages(schema.FamilyVote, schema.Post(id), func(page []store.Entry) error {
+		var keys []store.Key
+		for _, voter := range schema.Others(page) {
+			keys = append(keys, schema.PollEnded(voter, id))
+		}
+		return d.concern(ctx, cause, keys...)
+	})
+}
+
+// concern writes a cause to the rows that do not have it yet.
+func (d *derivation) concern(ctx context.Context, cause schema.Cause, keys ...store.Key) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	ms := make([]store.Mutation, len(keys))
+	for i, k := range keys {
+		ms[i] = store.Mutation{Key: k, Op: store.Put, Value: schema.EncodeCause(cause)}
+	}
+	if lacking, err := d.lacking(ms); err == nil { // an owner out of reach gets all of them later
+		ms = lacking
+	}
+	return d.add(ctx, ms...)
+}
+
+// endWith removes a row of Edited or PollEnded if the repost or vote beside it is gone.
+func (d *derivation) endWith(ctx context.Context, k, act store.Key) error {
+	rows, err := d.rows.GetMany(d.reads, []store.Key{k, act})
+	if err != nil || !rows[0].Exists() || rows[1].Exists() {
+		return err
+	}
+	if gone, err := d.gone(act); err != nil || !gone {
+		return err
+	}
+	return d.add(ctx, present(k, false))
+}

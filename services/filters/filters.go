@@ -1,0 +1,195 @@
+// Package filters manages the filters with which an account hides or covers posts. services/posts
+// applies them.
+//
+// A filter's rule and each of its keywords and posts are separate rows in the account's slot. An
+// account's muted words are the whole-word keywords of one filter. They stay in the account's row,
+// where nodes of earlier releases read them.
+package filters
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Service implements filters. It is safe for concurrent use.
+type Service struct {
+	Rows store.Rows
+	// Upgrading reports whether the cluster has a node that ignores filters. Nil means never.
+	Upgrading func() bool
+	Now       func() time.Time
+}
+
+// List returns all filters of who, oldest first, including expired ones.
+func (s *Service) List(ctx context.Context, who social.Identity) ([]social.ContentFilter, error) {
+	stored, err := s.read(ctx, who)
+	return append([]social.ContentFilter{}, stored.All...), err
+}
+
+// Get returns one of who's filters, or NotFound.
+func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.ContentFilter, error) {
+	return schema.Confirm(ctx, func(ctx context.Context) (social.ContentFilter, error) {
+		stored, err := s.read(ctx, who)
+		if err != nil {
+			return social.ContentFilter{}, err
+		}
+		return find(stored, id)
+	})
+}
+
+// Create adds a filter. It fails with Conflict if who has too many.
+func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewContentFilter) (social.ContentFilter, error) {
+	once := schema.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "filter", Key: n.Key}
+	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.ContentFilter, error) {
+		return s.Get(ctx, who, id)
+	}, func(remember schema.Remember) (social.ContentFilter, error) {
+		var f social.ContentFilter
+		err := s.Apply(&f, social.ContentFilterPatch{
+			Title: &n.Title, Contexts: &n.Contexts, Action: new(cmp.Or(n.Action, social.FilterWarn)), ExpiresIn: &n.ExpiresIn, Keywords: &n.Keywords, Posts: &n.Posts,
+		})
+		if err != nil {
+			return f, err
+		}
+		stored, err := s.latest(ctx, who)
+		if err != nil {
+			return f, err
+		}
+		f.ID = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now())
+		return s.save(ctx, who, stored, social.ContentFilter{}, f, remember)
+	})
+}
+
+// Import adds a filter from an export, unless who has one with its title.
+func (s *Service) Import(ctx context.Context, who social.Identity, f social.ContentFilter) error {
+	stored, err := s.latest(ctx, who)
+	if err != nil {
+		return err
+	}
+	var old social.ContentFilter
+	if f.MutedWords { // the words themselves come with the profile
+		f.ID = schema.MutedWordsFilter(who.User).ID
+		old, _ = find(stored, f.ID)
+		f.Keywords = slices.Concat(old.Keywords, slices.DeleteFunc(f.Keywords, func(k social.FilterKeyword) bool {
+			return slices.ContainsFunc(old.Keywords, func(o social.FilterKeyword) bool { return o.Keyword == k.Keyword })
+		}))
+		f.Posts = slices.Concat(old.Posts, f.Posts)
+	} else {
+		f.ID = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now())
+		if slices.ContainsFunc(stored.All, func(o social.ContentFilter) bool { return alike(o, f) }) {
+			return nil
+		}
+	}
+	_, err = s.save(ctx, who, stored, old, f, nil)
+	return err
+}
+
+// alike reports whether two filters have the same title and keywords.
+func alike(a, b social.ContentFilter) bool {
+	return a.Title == b.Title && slices.EqualFunc(a.Keywords, b.Keywords, func(x, y social.FilterKeyword) bool { return x.Keyword == y.Keyword })
+}
+
+// Update applies a patch to one of who's filters.
+func (s *Service) Update(ctx context.Context, who social.Identity, id string, patch social.ContentFilterPatch) (social.ContentFilter, error) {
+	return s.Edit(ctx, who, id, func(f *social.ContentFilter) error { return s.Apply(f, patch) })
+}
+
+// Edit lets edit change one of who's filters, and stores the parts that differ. Keywords and posts
+// that it adds need no id; the result has them in the same order, with ids.
+func (s *Service) Edit(ctx context.Context, who social.Identity, id string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
+	stored, err := s.latest(ctx, who)
+	if err != nil {
+		return social.ContentFilter{}, err
+	}
+	old, err := find(stored, id)
+	if err != nil {
+		return old, err
+	}
+	f := old
+	f.Contexts, f.Keywords, f.Posts = slices.Clone(f.Contexts), slices.Clone(f.Keywords), slices.Clone(f.Posts)
+	if err := edit(&f); err != nil {
+		return old, err
+	}
+	return s.save(ctx, who, stored, old, f, nil)
+}
+
+// maxExpiry is the longest lifetime of a filter that expires, in seconds: about 60 years.
+const maxExpiry = 2_000_000_000
+
+// Apply changes f, in memory, as a patch says.
+func (s *Service) Apply(f *social.ContentFilter, patch social.ContentFilterPatch) error {
+	set(&f.Title, patch.Title)
+	set(&f.Contexts, patch.Contexts)
+	set(&f.Action, patch.Action)
+	set(&f.Keywords, patch.Keywords)
+	set(&f.Posts, patch.Posts)
+	switch seconds := patch.ExpiresIn; {
+	case seconds == nil:
+	case *seconds < 0 || *seconds > maxExpiry:
+		return social.InvalidField("expires_in", "must be 1 to %d seconds, or 0 for never", maxExpiry)
+	case *seconds == 0:
+		f.ExpiresAt = nil
+	default:
+		f.ExpiresAt = new(s.Now().Add(time.Duration(*seconds) * time.Second).UTC().Truncate(time.Millisecond))
+	}
+	return nil
+}
+
+func set[T any](field, to *T) {
+	if to != nil {
+		*field = *to
+	}
+}
+
+// Delete removes one of who's filters.
+func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
+	stored, err := s.latest(ctx, who)
+	if err != nil {
+		return err
+	}
+	f, err := find(stored, id)
+	if err != nil {
+		return err
+	}
+	var ms []store.Mutation
+	for _, e := range stored.Rows {
+		if of, err := find(stored, schema.FilterOf(e.Key)); err != nil || of.ID == id {
+			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+	}
+	if f.MutedWords {
+		ms = append(ms, muting(who.User, []string{}))
+	}
+	return s.write(ctx, store.Write{Mutations: ms})
+}
+
+func (s *Service) read(ctx context.Context, who social.Identity) (schema.Filters, error) {
+	if who.Anonymous() {
+		return schema.Filters{}, social.Errorf(social.Unauthenticated, "log in to use filters")
+	}
+	return schema.ReadFilters(ctx, s.Rows, who.User)
+}
+
+// latest is read before a change. It asks a majority if there is one, since the client's previous
+// change may have gone through another node.
+func (s *Service) latest(ctx context.Context, who social.Identity) (schema.Filters, error) {
+	stored, err := s.read(schema.Majority(ctx), who)
+	if errors.Is(err, store.ErrUnavailable) {
+		return s.read(ctx, who)
+	}
+	return stored, err
+}
+
+func find(stored schema.Filters, id string) (social.ContentFilter, error) {
+	for _, f := range stored.All {
+		if f.ID == id {
+			return f, nil
+		}
+	}
+	return social.ContentFilter{}, social.Errorf(social.NotFound, "you have no filter %.40q", id)
+}

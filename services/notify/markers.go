@@ -1,0 +1,60 @@
+package notify
+
+import (
+	"context"
+	"fmt"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Markers returns how far who has read the home timeline and the notifications.
+func (s *Service) Markers(ctx context.Context, who social.Identity) (m social.Markers, _ error) {
+	if err := loggedIn(who, "see how far you have read"); err != nil {
+		return m, err
+	}
+	home, err := s.rows.GetMany(ctx, []store.Key{schema.HomeMarker(who.User)})
+	if err != nil {
+		return m, fmt.Errorf("read the home marker of %s: %w", who.User, err)
+	}
+	if last, ok := home[0].Last(); ok {
+		m.Home = marker(string(last.Value), home[0])
+	}
+	_, read, err := s.marked(ctx, who.User)
+	if len(read) > 0 {
+		m.Notifications = marker(schema.Other(read[0].Key), read[0].Row)
+	}
+	return m, err
+}
+
+func marker(id string, row crdt.Row) *social.Marker {
+	return &social.Marker{LastReadID: id, Version: schema.MarkerVersion(row), UpdatedAt: row.Time().Time()}
+}
+
+// Mark moves one of who's markers, and returns it. The marker of the home timeline moves in both
+// directions, and the latest move wins. That of notifications is set as by Read, and never moves back.
+func (s *Service) Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
+	before, err := s.Markers(ctx, who)
+	if err != nil {
+		return social.Marker{}, err
+	}
+	if _, ok := social.SlotOf(id); !ok {
+		return social.Marker{}, social.InvalidField("last_read_id", "must be the id of a post or a notification")
+	}
+	switch timeline {
+	case social.NotificationsMarker:
+		return s.read(ctx, who, id)
+	case social.HomeMarker:
+		m := social.Marker{LastReadID: id, Version: 1, UpdatedAt: s.now().UTC()}
+		if before.Home != nil {
+			m.Version += before.Home.Version
+		}
+		if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Marking(schema.HomeMarker(who.User), []byte(id), m.Version)}}); err != nil {
+			return m, fmt.Errorf("write the home marker of %s: %w", who.User, err)
+		}
+		return m, nil
+	}
+	return social.Marker{}, social.InvalidField("timeline", "must be home or notifications")
+}

@@ -1,0 +1,45 @@
+package posts
+
+import (
+	"context"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/store"
+)
+
+const (
+	deadlineBeat    = time.Second
+	deadlineGrace   = 10 * time.Second // for the leader, after which any owner closes a poll
+	deadlinesAtOnce = 500
+)
+
+// Deadlines is the part of the store that ClosePolls needs.
+type Deadlines interface {
+	// ScanIndexHeld reads rows of an indexed family from this node's disk.
+	ScanIndexHeld(store.IndexRange) ([]store.Entry, error)
+}
+
+// ClosePolls removes the deadline rows of polls that have ended, until ctx ends. Fan-out then notifies
+// their authors and voters. Leads reports whether this node leads the partition of a slot. What fails is
+// tried again a second later.
+func (s *Service) ClosePolls(ctx context.Context, held Deadlines, leads func(store.Slot) bool) {
+	tick := time.NewTicker(deadlineBeat)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		next, _ := held.ScanIndexHeld(store.IndexRange{Family: schema.FamilyPollDeadline, Limit: 1})
+		if len(next) > 0 && !schema.Deadline(next[0].Key).After(s.now()) {
+			next, _ = held.ScanIndexHeld(store.IndexRange{Family: schema.FamilyPollDeadline, Limit: deadlinesAtOnce})
+		}
+		for _, e := range next {
+			if overdue := s.now().Sub(schema.Deadline(e.Key)); overdue >= deadlineGrace || overdue >= 0 && leads(e.Key.Slot) {
+				_, _ = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{{Key: e.Key, Op: store.Remove, If: store.IfExists}}})
+			}
+		}
+	}
+}

@@ -1,0 +1,194 @@
+package posts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// screens holds a viewer's filters and muted threads.
+type screens struct {
+	filters []screen
+	threads map[string]time.Time // when each was muted
+}
+
+// screen is a filter that is prepared for matching.
+type screen struct {
+	social.ContentFilter
+	keywords text.Keywords
+}
+
+func weighScreens(_ string, s screens) uint32 {
+	entries := len(s.threads)
+	for _, f := range s.filters {
+		entries += 2 + 2*len(f.Keywords) + len(f.Posts)
+	}
+	return uint32(accountBytes * (1 + entries))
+}
+
+// screensOf returns a viewer's filters and muted threads, and none while they cannot be read. The
+// viewer's account says whether there are any, so most viewers cost no further read.
+func (s *Service) screensOf(ctx context.Context, viewer social.Identity) (screens, error) {
+	if viewer.Anonymous() {
+		return screens{}, nil
+	}
+	if self, err := s.self(ctx, viewer); err != nil || !self.filters {
+		return screens{}, err
+	}
+	slot := schema.User(viewer.User).Slot
+	current := s.current(ctx, slot) || s.screens.Subscribed(ctx, slot)
+	if current {
+		if found, ok := s.screens.Get(viewer.User); ok {
+			return found, nil
+		}
+	}
+	drops := s.screens.Drops(viewer.User)
+	found, err := s.readScreens(ctx, viewer.User)
+	if errors.Is(err, store.ErrUnavailable) {
+		return screens{}, nil
+	}
+	if err == nil && current {
+		s.screens.Put(viewer.User, found, drops)
+	}
+	return found, err
+}
+
+func (s *Service) readScreens(ctx context.Context, user string) (screens, error) {
+	found := screens{threads: map[string]time.Time{}}
+	stored, err := schema.ReadFilters(ctx, s.rows, user)
+	if err != nil {
+		return found, err
+	}
+	for _, f := range stored.All {
+		prepared := screen{ContentFilter: f}
+		for _, k := range f.Keywords {
+			prepared.keywords.Add(k.Keyword, k.WholeWord)
+		}
+		found.filters = append(found.filters, prepared)
+	}
+	muted, err := s.rows.Scan(ctx, schema.Of(schema.FamilyMutedThread, user, "", true, social.MaxMutedThreads))
+	if err != nil {
+		return found, fmt.Errorf("read muted threads of %s: %w", user, err)
+	}
+	for _, e := range muted {
+		first, _ := e.Row.First()
+		found.threads[schema.Other(e.Key)] = first.Time.Time()
+	}
+	return found, nil
+}
+
+// active returns the filters that are in effect in a context.
+func (sc screens) active(in social.FilterContext, now time.Time) []screen {
+	return slices.DeleteFunc(slices.Clone(sc.filters), func(f screen) bool { return !f.Applies(in, now) })
+}
+
+// expiring reports whether one of the viewer's filters may still expire, which changes pages
+// without any write.
+func (s *Service) expiring(ctx context.Context, viewer social.Identity) bool {
+	sc, err := s.screensOf(ctx, viewer)
+	return err != nil || slices.ContainsFunc(sc.active("", s.now()), func(f screen) bool { return f.ExpiresAt != nil })
+}
+
+// contextOf returns the context of the list that f selects, "" if no filter hides posts from it.
+func contextOf(f social.PostFilter) social.FilterContext {
+	switch {
+	case f.Context != "" || !f.Unmuted:
+		return f.Context
+	case f.Followed:
+		return social.InHome
+	}
+	return social.InPublic
+}
+
+// matches returns the filters that match a post, or the post that it quotes. Keywords do not match
+// the viewer's own posts.
+func matches(filters []screen, viewer social.Identity, post, quoted *view) (all []social.FilterMatch) {
+	if len(filters) == 0 {
+		return nil
+	}
+	var texts []string
+	if post.post.Author != viewer.User {
+		if texts = post.post.Texts(); quoted != nil && quoted.post.Author != viewer.User {
+			texts = append(texts, quoted.post.Texts()...)
+		}
+	}
+	content := text.NewSearchable(texts...)
+	for _, f := range filters {
+		m := social.FilterMatch{Filter: f.FilterRule, Keywords: f.keywords.In(content)}
+		if slices.ContainsFunc(f.Posts, func(p social.FilteredPost) bool { return p.Post == post.post.ID }) {
+			m.Posts = []string{post.post.ID}
+		}
+		if len(m.Keywords)+len(m.Posts) > 0 {
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
+// hideFiltered clears the posts that one of the viewer's filters hides in a context, and records the
+// context in the others.
+func (s *Service) hideFiltered(ctx context.Context, viewer social.Identity, seen []resolved, in social.FilterContext) error {
+	if in == "" {
+		return nil
+	}
+	sc, err := s.screensOf(ctx, viewer)
+	if err != nil || len(sc.filters) == 0 {
+		return err
+	}
+	quotes := make([]string, len(seen))
+	for i, v := range seen {
+		if seen[i].in = in; v.view != nil {
+			quotes[i] = v.subject().post.Quote
+		}
+	}
+	hiding := slices.DeleteFunc(sc.active(in, s.now()), func(f screen) bool { return f.Action != social.FilterHide })
+	if len(hiding) == 0 {
+		return nil
+	}
+	quoted, _, err := s.visible(ctx, viewer, quotes)
+	if errors.Is(err, store.ErrUnavailable) {
+		quoted, err = make([]*view, len(seen)), nil
+	}
+	if err != nil {
+		return err
+	}
+	for i, v := range seen {
+		if v.view != nil && len(matches(hiding, viewer, v.subject(), quoted[i])) > 0 {
+			seen[i] = resolved{}
+		}
+	}
+	return nil
+}
+
+// annotate records in posts which of the viewer's filters match them, and whether their threads are muted.
+func (s *Service) annotate(ctx context.Context, viewer social.Identity, seen []resolved, shown []*social.Post) error {
+	sc, err := s.screensOf(ctx, viewer)
+	if err != nil || len(sc.filters)+len(sc.threads) == 0 {
+		return err
+	}
+	subjects := make([]*view, len(seen))
+	for i, v := range seen {
+		subjects[i] = v.subject()
+	}
+	muted, err := s.mutedSince(ctx, sc, subjects)
+	for i, v := range seen {
+		if v.view == nil {
+			continue
+		}
+		subject := cmp.Or(shown[i].Reposted, shown[i])
+		subject.Filtered = matches(sc.active(v.in, s.now()), viewer, v.subject(), v.quoted)
+		shown[i].Filtered = subject.Filtered
+		if subject.Viewer != nil && !muted[i].IsZero() {
+			subject.Viewer.Muted = true
+		}
+	}
+	return err
+}

@@ -1,0 +1,129 @@
+package posts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// MuteThread stops further notifications to who about any post in the thread of a post.
+func (s *Service) MuteThread(ctx context.Context, who social.Identity, id string) error {
+	key, err := s.threadKey(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	muted, err := s.rows.Scan(ctx, schema.Of(schema.FamilyMutedThread, who.User, "", true, 2*social.MaxMutedThreads))
+	if err != nil {
+		return fmt.Errorf("read muted threads of %s: %w", who.User, err)
+	}
+	var ms []store.Mutation
+	if !slices.ContainsFunc(muted, func(e store.Entry) bool { return e.Key == key }) { // else it keeps its time
+		ms = append(ms, store.Mutation{Key: key, Op: store.Put})
+		for _, e := range muted[min(len(muted), social.MaxMutedThreads-1):] {
+			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+	}
+	return schema.Behind(s.mark(ctx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...))
+}
+
+// UnmuteThread undoes MuteThread. The notifications that it held back appear.
+func (s *Service) UnmuteThread(ctx context.Context, who social.Identity, id string) error {
+	key, err := s.threadKey(ctx, who, id)
+	if err != nil {
+		return err
+	}
+	return s.mark(ctx, store.Mutation{Key: key, Op: store.Remove})
+}
+
+// threadKey returns the key under which who mutes the thread of a post that who may see.
+func (s *Service) threadKey(ctx context.Context, who social.Identity, id string) (store.Key, error) {
+	if who.Anonymous() {
+		return store.Key{}, social.Errorf(social.Unauthenticated, "log in to mute threads")
+	}
+	if s.upgrading != nil && s.upgrading() {
+		return store.Key{}, social.ErrUpgrading
+	}
+	v, err := s.confirmed(ctx, who, id)
+	if err != nil {
+		return store.Key{}, err
+	}
+	threads, err := s.threads(ctx, []*view{v.subject()})
+	if err != nil {
+		return store.Key{}, err
+	}
+	return schema.MutedThread(who.User, threads[0]), nil
+}
+
+// MutedSince returns for each post when the viewer muted its thread, or the zero time. The result is nil
+// if the viewer mutes no thread.
+func (s *Service) MutedSince(ctx context.Context, viewer social.Identity, ids []string) ([]time.Time, error) {
+	sc, err := s.screensOf(ctx, viewer)
+	if err != nil || len(sc.threads) == 0 {
+		return nil, err
+	}
+	views, err := optional(s.load(ctx, ids))
+	if len(views) == 0 {
+		return nil, err
+	}
+	return s.mutedSince(ctx, sc, views)
+}
+
+func (s *Service) mutedSince(ctx context.Context, sc screens, posts []*view) ([]time.Time, error) {
+	since := make([]time.Time, len(posts))
+	if len(sc.threads) == 0 {
+		return since, nil
+	}
+	threads, err := optional(s.threads(ctx, posts))
+	for i, thread := range threads {
+		since[i] = sc.threads[thread]
+	}
+	return since, err
+}
+
+// threads returns the id of the first post in the thread of each post, "" for nil. A reply records
+// it, unless an import or an earlier release wrote the reply; then the posts above are followed.
+func (s *Service) threads(ctx context.Context, posts []*view) ([]string, error) {
+	threads, posts := make([]string, len(posts)), slices.Clone(posts)
+	for range maxAncestors {
+		parents, more := make([]string, len(posts)), false
+		for i, v := range posts {
+			if v == nil {
+				continue
+			}
+			if threads[i] = cmp.Or(v.thread, v.post.ReplyTo, v.post.ID); v.thread == "" && v.post.ReplyTo != "" {
+				parents[i], more = v.post.ReplyTo, true
+			}
+		}
+		if !more {
+			break
+		}
+		var err error
+		if posts, err = s.load(ctx, parents); err != nil {
+			return nil, err
+		}
+	}
+	return threads, nil
+}
+
+// threadField returns the field that records the thread of a new post. There is none if the post is
+// no reply, or if the posts above cannot be read.
+func (s *Service) threadField(ctx context.Context, p social.Post) ([]store.FieldValue, error) {
+	if p.ReplyTo == "" {
+		return nil, nil
+	}
+	threads, err := s.threads(ctx, []*view{{post: p}})
+	switch {
+	case errors.Is(err, store.ErrUnavailable):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return []store.FieldValue{schema.Text(schema.FieldThread, threads[0])}, nil
+}
