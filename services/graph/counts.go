@@ -107,7 +107,7 @@ func (s *Service) countFriends(ctx context.Context, user string, c social.Relati
 	}
 	n := 0
 	for after, scanned := "", 0; scanned < MaxFriendsScanned; {
-		ids, err := s.candidates(ctx, user, r, after, friendsPage)
+		ids, err := s.candidates(ctx, user, r, after, false, friendsPage)
 		if err != nil {
 			return n, err
 		}

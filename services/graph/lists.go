@@ -11,7 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// All lists are ordered by the age of the accounts in them, oldest first.
+// All lists are ordered by the age of the accounts in them, oldest first unless the cut
+// asks otherwise.
 
 // Following lists the accounts that the user of a ref follows.
 func (s *Service) Following(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
@@ -87,6 +88,15 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Cut
 	})
 }
 
+// Familiar lists the accounts that who follows and that follow another user, given by id.
+func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, cut social.Cut) (social.Page[social.User], error) {
+	return s.private(ctx, who, who.User, cut, relation{
+		families: []store.Family{schema.FamilyFollowing},
+		asks:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},
+		holds:    func(rows []crdt.Row) bool { return rows[0].Exists() },
+	})
+}
+
 // relation selects accounts that are related to a user. Candidates come from the user's
 // rows of some families. holds decides about each from further rows of the same slot,
 // whose keys asks returns.
@@ -136,9 +146,9 @@ func (s *Service) private(ctx context.Context, who social.Identity, ref string, 
 }
 
 func (s *Service) list(ctx context.Context, user string, cut social.Cut, r relation) (social.Page[social.User], error) {
-	return schema.List[social.User]{
-		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
-			return s.candidates(ctx, user, r, after, limit)
+	return schema.Timeline[social.User]{
+		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
+			return s.candidates(ctx, user, r, after, older, limit)
 		},
 		Load: func(ctx context.Context, ids []string) ([]social.User, error) {
 			shown, err := s.among(ctx, user, r, ids)
@@ -148,14 +158,14 @@ func (s *Service) list(ctx context.Context, user string, cut social.Cut, r relat
 			return s.load(ctx, ids, shown)
 		},
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Page(ctx, cut)
+	}.Accounts(ctx, cut)
 }
 
-// candidates returns up to limit distinct ids greater than after, ascending.
-func (s *Service) candidates(ctx context.Context, user string, r relation, after string, limit int) ([]string, error) {
+// candidates returns up to limit distinct ids that follow after, ascending unless older is set.
+func (s *Service) candidates(ctx context.Context, user string, r relation, after string, older bool, limit int) ([]string, error) {
 	var ids []string
 	for _, family := range r.families {
-		entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, false, limit))
+		entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))
 		if err != nil {
 			return nil, fmt.Errorf("list relations of %s: %w", user, err)
 		}
@@ -163,7 +173,9 @@ func (s *Service) candidates(ctx context.Context, user string, r relation, after
 	}
 	if len(r.families) > 1 {
 		slices.Sort(ids)
-		ids = slices.Compact(ids)
+		if ids = slices.Compact(ids); older {
+			slices.Reverse(ids)
+		}
 	}
 	return ids[:min(limit, len(ids))], nil
 }

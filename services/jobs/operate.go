@@ -17,6 +17,23 @@ const moveTries = 8
 // Retry makes a job of who due now, with as many attempts as a new one. It fails with Conflict
 // if a worker has the job.
 func (s *Service) Retry(ctx context.Context, who social.Identity, id string) (social.Job, error) {
+	return s.requeue(ctx, who, id, func(j schema.JobRecord) (schema.JobRecord, error) { return renewed(j, s.now(ctx, who)), nil })
+}
+
+// Reschedule makes a waiting job of who due at another time. It fails with Conflict if a worker has
+// the job, or it has ended.
+func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error) {
+	return s.requeue(ctx, who, id, func(j schema.JobRecord) (schema.JobRecord, error) {
+		if j.State != social.JobWaiting {
+			return j, social.Errorf(social.Conflict, "the job has already ended")
+		}
+		j.At = dueAt(at, s.now(ctx, who))
+		return j, nil
+	})
+}
+
+// requeue moves a job that no worker has to the place of its changed record.
+func (s *Service) requeue(ctx context.Context, who social.Identity, id string, change func(schema.JobRecord) (schema.JobRecord, error)) (social.Job, error) {
 	for range moveTries {
 		at, err := s.locate(ctx, who, id)
 		if err != nil {
@@ -25,7 +42,10 @@ func (s *Service) Retry(ctx context.Context, who social.Identity, id string) (so
 		if len(at.leases) > 0 {
 			return social.Job{}, social.Errorf(social.Conflict, "a worker has the job: wait until it ends, or its lease runs out")
 		}
-		j := renewed(at.JobRecord, s.now(ctx, who))
+		j, err := change(at.JobRecord)
+		if err != nil {
+			return social.Job{}, err
+		}
 		err = s.moves.step(ctx, who.User, at.Place(), &j)
 		if err == nil {
 			return shown(j, time.Time{}), nil

@@ -16,9 +16,11 @@ func (s *Service) Members(ctx context.Context, who social.Identity, id string, c
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
-	return schema.List[social.User]{
-		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
-			entries, err := s.cfg.Rows.Scan(ctx, schema.ListMembers(who.User, id, after, limit))
+	return schema.Timeline[social.User]{
+		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
+			r := schema.ListMembers(who.User, id, after, limit)
+			r.Reverse = older
+			entries, err := s.cfg.Rows.Scan(ctx, r)
 			if err != nil {
 				return nil, fmt.Errorf("read members of list %s: %w", id, err)
 			}
@@ -30,7 +32,34 @@ func (s *Service) Members(ctx context.Context, who social.Identity, id string, c
 		},
 		Load:   func(ctx context.Context, ids []string) ([]social.User, error) { return s.load(ctx, who, ids) },
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Page(ctx, cut)
+	}.Accounts(ctx, cut)
+}
+
+// Containing returns those of who's lists that have the user of a ref, oldest first.
+func (s *Service) Containing(ctx context.Context, who social.Identity, ref string) ([]social.List, error) {
+	member, err := s.cfg.Users.Resolve(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.List(ctx, who, social.Cut{Limit: social.MaxLists})
+	if err != nil || len(all.Items) == 0 {
+		return nil, err
+	}
+	keys := make([]store.Key, len(all.Items))
+	for i, l := range all.Items {
+		keys[i] = schema.ListMember(who.User, l.ID, member)
+	}
+	rows, err := s.cfg.Rows.GetMany(ctx, keys)
+	if err != nil {
+		return nil, fmt.Errorf("read the lists that have %s: %w", member, err)
+	}
+	var found []social.List
+	for i, row := range rows {
+		if row.Exists() {
+			found = append(found, all.Items[i])
+		}
+	}
+	return found, nil
 }
 
 // load returns the users of ids, with the zero User for one who does not exist or whom a

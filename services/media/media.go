@@ -272,6 +272,20 @@ func (s *Service) Preserve(ctx context.Context, id, report string) (string, erro
 	return copied, err
 }
 
+// Duplicate returns a new upload with the content of one of who's, so that it can be used again
+// after its post is deleted. No block is copied.
+func (s *Service) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
+	m, err := s.own(ctx, who, id)
+	if err != nil {
+		return social.Media{}, err
+	}
+	copied, err := s.cfg.Files.Copy(ctx, id, schema.EncodeMedium(m)...)
+	if err != nil {
+		return social.Media{}, fmt.Errorf("duplicate media %s: %w", id, err)
+	}
+	return s.Get(ctx, who, copied)
+}
+
 // Copy writes the original to w.
 func (s *Service) Copy(ctx context.Context, id string, w io.Writer) error {
 	c, err := s.Open(ctx, id, false)

@@ -6,12 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
+
+// maxComment bounds the characters of a report's comment.
+const maxComment = 2000
 
 // Report complains to the moderators of a post that who may see, or of an account. While who's
 // report of the same is open, it returns that.
@@ -21,6 +25,8 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	switch {
 	case !text.Seen(n.Reason):
 		return r, social.InvalidField("reason", "must say what is wrong")
+	case utf8.RuneCountInString(n.Comment) > maxComment:
+		return r, social.InvalidField("comment", "must have at most %d characters", maxComment)
 	case n.Post != "":
 		p, err := s.Posts.Subject(ctx, who, n.Post)
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"grapevine/services/social"
 	"grapevine/store"
@@ -110,6 +111,10 @@ func passes(v resolved, f social.PostFilter) bool {
 	case f.Public && (v.post.Visibility != social.Public || v.original != nil),
 		f.Searchable && v.post.Visibility == social.Unlisted,
 		f.Author != "" && v.post.Author != f.Author,
+		f.WithMedia && len(v.post.Media) == 0,
+		f.NoReposts && v.original != nil,
+		slices.ContainsFunc(strings.Fields(f.AllTags), func(tag string) bool { return !slices.Contains(v.subject().post.Tags, tag) }),
+		slices.ContainsFunc(strings.Fields(f.NoTags), func(tag string) bool { return slices.Contains(v.subject().post.Tags, tag) }),
 		f.Tag != "" && !slices.Contains(v.subject().post.Tags, f.Tag),
 		f.Replies != nil && *f.Replies && v.post.ReplyTo == "":
 		return false

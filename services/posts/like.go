@@ -108,9 +108,9 @@ func (s *Service) marksBeside(ctx context.Context, viewer social.Identity, famil
 		return social.Page[social.User]{}, err
 	}
 	id = v.subject().post.ID
-	return schema.List[social.User]{
-		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
-			entries, err := s.rows.Scan(ctx, schema.Of(family, id, after, false, limit))
+	return schema.Timeline[social.User]{
+		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
+			entries, err := s.rows.Scan(ctx, schema.Of(family, id, after, older, limit))
 			if err != nil {
 				return nil, fmt.Errorf("list who did something with post %s: %w", id, err)
 			}
@@ -118,7 +118,7 @@ func (s *Service) marksBeside(ctx context.Context, viewer social.Identity, famil
 		},
 		Load:   s.unblocked(viewer),
 		Hidden: func(u social.User) bool { return u.ID == "" },
-	}.Page(ctx, cut)
+	}.Accounts(ctx, cut)
 }
 
 // loadUsers returns the users with these ids, with a zero User for one that does not

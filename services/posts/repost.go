@@ -38,6 +38,16 @@ func (s *Service) Repost(ctx context.Context, who social.Identity, id string) er
 	return err
 }
 
+// RepostOf returns who's repost of a post, or NotFound.
+func (s *Service) RepostOf(ctx context.Context, who social.Identity, original string) (*social.Post, error) {
+	row, err := s.rows.Get(ctx, schema.Reposted(who.User, original))
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return nil, fmt.Errorf("read repost of %s: %w", original, err)
+	}
+	birth, _ := row.Last()
+	return s.View(ctx, who, string(birth.Value))
+}
+
 // Unrepost removes who's repost of a post. Like Unlike, it also works if who may no
 // longer see the post.
 func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) error {

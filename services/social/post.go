@@ -166,6 +166,10 @@ type PostFilter struct {
 	// Context says which of the viewer's filters apply. If it is empty, Unmuted implies InPublic or,
 	// with Followed, InHome.
 	Context FilterContext
+	// WithMedia selects posts that have media of their own, and NoReposts leaves out reposts.
+	WithMedia, NoReposts bool
+	// A post must have all hashtags of AllTags and none of NoTags. They are folded, and separated by spaces.
+	AllTags, NoTags string
 	// Followed selects what belongs in the viewer's home timeline: posts of accounts that
 	// the viewer follows, the viewer's own, and public posts with a hashtag that the viewer follows.
 	Followed bool

@@ -23,6 +23,8 @@ const (
 type Cut struct {
 	Cursor string
 	Limit  int
+	// NewestFirst turns a list of accounts around, and gives it the cursors of a list of posts.
+	NewestFirst bool
 }
 
 // Identity is the account that a request acts for. The zero Identity is an

@@ -28,6 +28,7 @@ type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 	Ordered(ctx context.Context, who social.Identity, queue, once string) (social.Job, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
+	Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error)
 }
 
 // Service orders jobs, and does them. All its fields are required. It is safe for concurrent use.
@@ -66,9 +67,44 @@ func (s *Service) Schedule(ctx context.Context, who social.Identity, n social.Ne
 	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, checked, checked.Media...)
 }
 
-func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
+// ScheduledPost returns the post that a job of Schedule will publish. It fails with NotFound for any other
+// job, and for one that has ended.
+func ScheduledPost(job social.Job) (n social.NewPost, err error) {
+	if job.Queue != social.PostsQueue || job.State != social.JobWaiting || job.RunAt == nil {
+		return n, social.Errorf(social.NotFound, "you have no scheduled post %q", job.ID)
+	}
+	if err := json.Unmarshal(job.Payload, &n); err != nil {
+		return n, fmt.Errorf("job %s: %w", job.ID, err)
+	}
+	return n, nil
+}
+
+// Reschedule moves a scheduled post to another time. Its poll still ends when it would have.
+func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string, at time.Time) (social.Job, error) {
+	job, err := s.Jobs.Get(ctx, who, id)
+	if err != nil {
+		return job, err
+	}
+	n, err := ScheduledPost(job)
+	if err == nil && n.Poll != nil && !n.Poll.EndsAt.After(at) {
+		err = social.InvalidField("publish_at", "must be before the post's poll ends; delete the post and schedule it again")
+	}
+	if err = cmp.Or(err, s.checkTime(at)); err != nil {
+		return job, err
+	}
+	return s.Jobs.Reschedule(ctx, who, id, at)
+}
+
+func (s *Service) checkTime(at time.Time) error {
 	if wait := at.Sub(s.Now()); wait < -lateness || wait > social.MaxJobDelay {
-		return n, social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
+		return social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
+	}
+	return nil
+}
+
+func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
+	if err := s.checkTime(at); err != nil {
+		return n, err
 	}
 	n, err := s.Posts.Check(ctx, who, n, at)
 	if err != nil && !errors.Is(err, social.ErrReview) {

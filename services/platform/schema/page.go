@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"grapevine/crdt"
 	"grapevine/services/social"
@@ -23,7 +24,11 @@ func Verify(cut social.Cut) (social.Cut, error) {
 	if cut.Limit < 1 || cut.Limit > social.MaxPage {
 		return cut, social.InvalidField("limit", "must be 1 to %d", social.MaxPage)
 	}
-	if _, ok := social.SlotOf(cut.Cursor); cut.Cursor != "" && !ok {
+	id := cut.Cursor
+	if cut.NewestFirst {
+		id = strings.TrimPrefix(id, newer)
+	}
+	if _, ok := social.SlotOf(id); cut.Cursor != "" && !ok {
 		return cut, social.InvalidField("cursor", "is not one that a page of this list gave as next")
 	}
 	return cut, nil

@@ -59,6 +59,19 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], 
 	return page, nil
 }
 
+// Accounts is Page for a list of accounts, which is oldest first unless the cut asks otherwise.
+func (l Timeline[T]) Accounts(ctx context.Context, cut social.Cut) (social.Page[T], error) {
+	if cut.NewestFirst {
+		return l.Page(ctx, cut)
+	}
+	return List[T]{
+		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
+			return l.Scan(ctx, after, false, limit)
+		},
+		Load: l.Load, Hidden: l.Hidden,
+	}.Page(ctx, cut)
+}
+
 // turned puts a page of newer items, which were found oldest first, into the usual order.
 // It always has a next page, because the cursor came from there.
 func turned[T any](found social.Page[T], e ends, after string) social.Page[T] {

@@ -1,0 +1,48 @@
+package posts
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// Totals counts an account's posts and reposts. Direct posts are not counted.
+type Totals struct {
+	Open      int       // public and unlisted
+	Followers int       // for followers only
+	Latest    time.Time // of the newest open one; zero if there is none
+}
+
+// maxExamined bounds the posts whose visibility Totals reads. Older ones, up to social.MaxCount,
+// are counted where they are stored, and all pass for open.
+const maxExamined = 1000
+
+// Totals returns the totals of an author, given by id. It is not cached.
+func (s *Service) Totals(ctx context.Context, author string) (t Totals, _ error) {
+	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyAuthorPost, author, "", true, maxExamined))
+	if err == nil && len(entries) == maxExamined {
+		t.Open, err = s.rows.Count(ctx, schema.Of(schema.FamilyAuthorPost, author, schema.Other(entries[maxExamined-1].Key), true, social.MaxCount))
+	}
+	if err != nil {
+		return Totals{}, fmt.Errorf("count posts of %s: %w", author, err)
+	}
+	for _, e := range entries {
+		if schema.IsGone(e.Row) {
+			continue
+		}
+		switch audience, err := schema.DecodeAudience(e.Row); {
+		case err != nil:
+			return Totals{}, err
+		case audience.Visibility == social.Followers:
+			t.Followers++
+		case audience.Visibility.Open():
+			if t.Open++; t.Latest.IsZero() {
+				t.Latest = social.TimeOf(schema.Other(e.Key))
+			}
+		}
+	}
+	return t, nil
+}
