@@ -71,7 +71,7 @@ func (c *call) account(u social.User) (*account, error) {
 	return all[0], nil
 }
 
-// accounts renders users in their order. Their counts may be up to countAge old.
+// accounts renders users in their order. Their counts may be old; see countAge.
 func (c *call) accounts(users []social.User) ([]*account, error) {
 	counts, err := c.countsOf(users)
 	if err != nil {
@@ -108,7 +108,13 @@ func (c *call) renderAccount(u social.User, n accountCounts) *account {
 		Discoverable: !u.Unsearchable, Indexable: !u.Unsearchable, Limited: u.Standing == social.Silenced,
 		CreatedAt: u.CreatedAt, Note: c.paragraphs(u.Bio, text.Entities(u.Bio)), URL: address, URI: address,
 		Avatar: avatar, AvatarStatic: avatar, Header: header, HeaderStatic: header,
-		FollowersCount: n.followers, FollowingCount: n.following, StatusesCount: n.statuses,
+		FollowersCount: n.relations.Followers, FollowingCount: n.relations.Following, StatusesCount: n.posts.Open,
+	}
+	if u.ID == c.who.User {
+		a.StatusesCount += n.posts.Followers
+	}
+	if !n.posts.Latest.IsZero() {
+		a.LastStatusAt = new(n.posts.Latest.Format(time.DateOnly))
 	}
 	if role, ok := roles[u.Role]; ok {
 		a.Roles = []accountRole{role}

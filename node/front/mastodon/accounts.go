@@ -1,13 +1,124 @@
 package mastodon
 
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"grapevine/services/social"
+)
+
 func (f *Front) accountRoutes() {
+	f.handle("POST /api/v1/accounts", anyToken, "write:accounts", f.signUp).policy.Slow = true
+	f.handle("GET /api/v1/accounts", visitor, "read:accounts", f.getAccounts)
 	f.handle("GET /api/v1/accounts/{id}", visitor, "read:accounts", f.getAccount)
+	f.handle("GET /api/v1/accounts/lookup", visitor, "read:accounts", f.lookUpAccount)
+	f.handle("GET /api/v1/directory", visitor, "read:accounts", f.directory)
 }
 
-func (f *Front) getAccount(c *call) (any, error) {
-	u, err := f.Users.Get(c.ctx, c.id())
+// userPage is a page of users, as services return it.
+type userPage = social.Page[social.User]
+
+// accountList answers with a page of a list of accounts, newest account first.
+func (c *call) accountList(fetch func(social.Cut) (userPage, error)) ([]*account, error) {
+	users, err := pageByID(c, accountPage, func(u social.User) string { return u.ID }, func(cut social.Cut) (userPage, error) {
+		cut.NewestFirst = true
+		return fetch(cut)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c.accounts(users)
+}
+
+func (f *Front) signUp(c *call) (any, error) {
+	var in struct {
+		Username  string `param:"username"`
+		Email     string `param:"email"`
+		Password  string `param:"password"`
+		Agreement bool   `param:"agreement"`
+		Reason    string `param:"reason"`
+		Invite    string `param:"invite_code"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	if !in.Agreement {
+		return nil, social.InvalidField("agreement", "must be true: accept the community's rules to sign up")
+	}
+	token, err := f.OAuth.SignUp(c.ctx, c.who, social.NewUser{Username: in.Username, Password: in.Password, Reason: in.Reason, Invite: in.Invite}, in.Email)
+	if err == nil {
+		c.ActsFor(token.User)
+	}
+	return token, err
+}
+
+func (f *Front) getAccount(c *call) (any, error) { return c.profileOf(c.id()) }
+
+func (f *Front) lookUpAccount(c *call) (any, error) {
+	return c.profileOf("@" + c.localName(c.param("acct")))
+}
+
+// profileOf renders the user of a ref, an id or @name.
+func (c *call) profileOf(ref string) (*account, error) {
+	u, err := c.f.Users.Get(c.ctx, ref)
 	if err != nil {
 		return nil, err
 	}
 	return c.account(u)
+}
+
+// localName returns the username in a handle such as @ada or ada@example.org. The domain stays,
+// and so names nobody, unless it is this server's.
+func (c *call) localName(handle string) string {
+	handle = strings.TrimPrefix(strings.TrimSpace(handle), "@")
+	name, domain, _ := strings.Cut(handle, "@")
+	if base, err := url.Parse(c.base); err == nil && (domain == "" || strings.EqualFold(domain, base.Host) || strings.EqualFold(domain, base.Hostname())) {
+		return name
+	}
+	return handle
+}
+
+func (f *Front) getAccounts(c *call) (any, error) {
+	ids, err := c.ids()
+	if err != nil {
+		return nil, err
+	}
+	users, err := f.Users.GetMany(c.ctx, ids)
+	if err != nil {
+		return nil, err
+	}
+	return c.accounts(users)
+}
+
+// directory lists the accounts that may be found, newest first.
+func (f *Front) directory(c *call) (any, error) {
+	users, err := pageByOffset(c, accountPage, func(cut social.Cut) (userPage, error) {
+		page, _, err := f.Users.List(c.ctx, cut)
+		if err == nil {
+			page.Items, err = c.findable(page.Items)
+		}
+		return page, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return c.accounts(users)
+}
+
+// findable removes the users that search would not show to the viewer.
+func (c *call) findable(users []social.User) (_ []social.User, err error) {
+	var blocked map[string]bool
+	if !c.who.Anonymous() && len(users) > 0 {
+		blocked, err = c.f.Graph.Blocked(c.ctx, c.who.User, userIDs(users))
+	}
+	return slices.DeleteFunc(users, func(u social.User) bool { return u.Unsearchable || u.Standing != "" || blocked[u.ID] }), err
+}
+
+func userIDs(users []social.User) []string {
+	ids := make([]string, len(users))
+	for i, u := range users {
+		ids[i] = u.ID
+	}
+	return ids
 }

@@ -145,3 +145,23 @@ func parseTime(text string) (at time.Time, err error) {
 	}
 	return at, err
 }
+
+// ids returns the ids of id[] or id, each once and without those that are malformed.
+func (c *call) ids() ([]string, error) {
+	var in struct {
+		IDs []string `param:"id"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	if len(in.IDs) > social.MaxPage {
+		return nil, social.InvalidField("id", "must be at most %d ids", social.MaxPage)
+	}
+	var ids []string
+	for _, id := range in.IDs {
+		if _, ok := social.SlotOf(id); ok && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}

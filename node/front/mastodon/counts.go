@@ -3,41 +3,59 @@ package mastodon
 import (
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"grapevine/services/platform/cache"
+	"grapevine/services/posts"
 	"grapevine/services/social"
 )
 
 // Every status contains its author's counts, which apps show only on a profile. Counting for each
-// page would cost more than the page, so lists use counts that are up to countAge old.
+// page would cost more than the page, so lists use counts that are up to countAge old, and a second
+// more for each post that had to be examined, up to maxCountAge.
 const (
-	countAge        = 30 * time.Second
-	countCacheBytes = 4 << 20
-	countEntryBytes = 192
+	countAge        = time.Minute
+	maxCountAge     = 10 * time.Minute
+	countCacheBytes = 8 << 20
+	countEntryBytes = 224
+	countsAtOnce    = 8
 )
 
 type accountCounts struct {
-	followers, following, statuses int
-	at                             time.Time
+	relations social.RelationCounts
+	posts     posts.Totals
+	expires   time.Time
 }
 
 func newCountCache() (*cache.Cache[accountCounts], error) {
 	return cache.New(countCacheBytes, func(string, accountCounts) uint32 { return countEntryBytes })
 }
 
-// countsOf returns the counts of users, in their order.
+// countsOf returns the counts of users, in their order. Those that cannot be read now are old, or zero.
 func (c *call) countsOf(users []social.User) ([]accountCounts, error) {
 	all, now := make([]accountCounts, len(users)), c.f.Now()
+	var group errgroup.Group
+	group.SetLimit(countsAtOnce)
 	for i, u := range users {
-		if all[i], _ = c.f.counts.Get(u.ID); now.Sub(all[i].at) < countAge {
-			continue
+		if all[i], _ = c.f.counts.Get(u.ID); now.After(all[i].expires) {
+			group.Go(func() error { return unlessUnavailable(c.count(u.ID, &all[i])) })
 		}
-		drops := c.f.counts.Drops(u.ID)
-		n, err := c.f.Graph.Counts(c.ctx, u.ID)
-		if err != nil {
-			return all, unlessUnavailable(err)
-		}
-		all[i] = accountCounts{followers: n.Followers, following: n.Following, at: now}
-		c.f.counts.Put(u.ID, all[i], drops)
 	}
-	return all, nil
+	return all, group.Wait()
+}
+
+// count sets into to the current counts of a user, and caches them.
+func (c *call) count(user string, into *accountCounts) (err error) {
+	var n accountCounts
+	drops := c.f.counts.Drops(user)
+	if n.relations, err = c.f.Graph.Counts(c.ctx, user); err != nil {
+		return err
+	}
+	if n.posts, err = c.f.Posts.Totals(c.ctx, user); err != nil {
+		return err
+	}
+	n.expires = c.f.Now().Add(min(countAge+time.Duration(n.posts.Open)*time.Second, maxCountAge))
+	c.f.counts.Put(user, n, drops)
+	*into = n
+	return nil
 }

@@ -93,6 +93,17 @@ func New(cfg Config) (*Front, error) {
 func (f *Front) routes() {
 	f.oauthRoutes()
 	f.accountRoutes()
+	f.profileRoutes()
+	f.relationRoutes()
+	f.statusRoutes()
+	f.postingRoutes()
+	f.markRoutes()
+	f.pollRoutes()
+	f.scheduledRoutes()
+	f.mediaRoutes()
+	f.listRoutes()
+	f.reportRoutes()
+	f.unsupportedRoutes()
 
 	f.timelineRoutes()
 

@@ -1,11 +1,22 @@
 package mastodon
 
 import (
+	"io"
 	"strconv"
 	"strings"
 
 	"grapevine/services/social"
 )
+
+func (f *Front) mediaRoutes() {
+	f.handle("POST /api/v1/media", member, "write:media", f.uploadMedia).takesFiles = true
+	f.handle("POST /api/v2/media", member, "write:media", f.uploadMedia).takesFiles = true
+	f.handle("GET /api/v1/media/{id}", member, "write:media", f.getMedia)
+	f.handle("PUT /api/v1/media/{id}", member, "write:media", f.describeMedia)
+	f.handle("DELETE /api/v1/media/{id}", member, "write:media", func(c *call) (any, error) {
+		return nil, f.Media.Delete(c.ctx, c.who, c.id())
+	})
+}
 
 // attachment is Mastodon's MediaAttachment.
 type attachment struct {
@@ -62,4 +73,34 @@ func (c *call) attachment(m social.Media) attachment {
 		a.PreviewURL = new(c.base + defaultHeader)
 	}
 	return a
+}
+
+// uploadMedia answers when the file is ready, so apps never have to poll for it.
+func (f *Front) uploadMedia(c *call) (any, error) {
+	var m social.Media
+	err := c.readFiles(map[string]func(io.Reader) error{"file": func(file io.Reader) (err error) {
+		m, err = f.Publishing.Upload(c.ctx, c.who, file, c.param("description"))
+		return err
+	}})
+	switch description := c.param("description"); {
+	case err != nil:
+	case m.ID == "":
+		err = social.InvalidField("file", "is missing or empty; send it in a multipart form")
+	case description != m.Description: // it came after the file
+		m, err = f.Media.Describe(c.ctx, c.who, m.ID, description)
+	}
+	return c.attachment(m), err
+}
+
+func (f *Front) getMedia(c *call) (any, error) {
+	m, err := f.Media.Get(c.ctx, c.who, c.id())
+	return c.attachment(m), err
+}
+
+func (f *Front) describeMedia(c *call) (any, error) {
+	if c.params["description"] == nil { // such as for a focal point, which is not kept
+		return f.getMedia(c)
+	}
+	m, err := f.Media.Describe(c.ctx, c.who, c.id(), c.param("description"))
+	return c.attachment(m), err
 }

@@ -91,6 +91,61 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 	return items, nil
 }
 
+// cutOut returns a page of items that are in memory, in any order and with repetitions, as
+// pageByID expects it.
+func cutOut[T any](items []T, id func(T) string, cut social.Cut) (page social.Page[T]) {
+	bound, newer := strings.CutPrefix(cut.Cursor, newerCursor)
+	items = slices.SortedFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(id(b), id(a)) })
+	items = slices.CompactFunc(items, func(a, b T) bool { return id(a) == id(b) })
+	items = slices.DeleteFunc(items, func(item T) bool { return newer && id(item) <= bound || !newer && bound != "" && id(item) >= bound })
+	n := min(len(items), cut.Limit)
+	if page.Items = items[:n]; newer {
+		page.Items = items[len(items)-n:]
+	}
+	if n > 0 && (newer || n < len(items)) {
+		page.Next = id(page.Items[n-1])
+	}
+	return page
+}
+
+// maxPages bounds the pages that one request collects from a service.
+const maxPages = 10
+
+// collect returns the first n items of a list, or as many as maxPages pages have.
+func collect[T any](n int, fetch func(social.Cut) (social.Page[T], error)) (items []T, _ error) {
+	cut := social.Cut{Limit: min(n, social.MaxPage)}
+	for range maxPages {
+		page, err := fetch(cut)
+		if err != nil {
+			return nil, err
+		}
+		if items = append(items, page.Items...); len(items) >= n || page.Next == "" {
+			break
+		}
+		cut = social.Cut{Cursor: page.Next, Limit: social.MaxPage}
+	}
+	return items[:min(n, len(items))], nil
+}
+
+// pageByOffset returns the page that a request asks for with offset and limit.
+func pageByOffset[T any](c *call, size pageSize, fetch func(social.Cut) (social.Page[T], error)) ([]T, error) {
+	var in struct {
+		Offset int `param:"offset"`
+	}
+	p, err := c.paging(size)
+	if err = cmp.Or(err, c.bind(&in)); err != nil {
+		return nil, err
+	}
+	if in.Offset < 0 {
+		return nil, social.InvalidField("offset", "must not be negative")
+	}
+	if in.Offset >= maxPages*social.MaxPage {
+		return nil, nil
+	}
+	items, err := collect(in.Offset+p.Limit, fetch)
+	return items[min(in.Offset, len(items)):], err
+}
+
 // The digits of ids, and the least and greatest id.
 const (
 	idDigits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"

@@ -6,6 +6,11 @@ import (
 	"grapevine/services/social"
 )
 
+func (f *Front) pollRoutes() {
+	f.handle("GET /api/v1/polls/{id}", visitor, "read:statuses", f.getPoll)
+	f.handle("POST /api/v1/polls/{id}/votes", member, "write:statuses", f.vote)
+}
+
 // poll is Mastodon's Poll. It has the id of its post.
 type poll struct {
 	ID          string       `json:"id"`
@@ -40,4 +45,28 @@ func renderPoll(p *social.Post) *poll {
 		out.VotesCount += o.Votes
 	}
 	return out
+}
+
+func (f *Front) getPoll(c *call) (any, error) {
+	p, err := c.subject()
+	if err != nil {
+		return nil, err
+	}
+	if p.Poll == nil {
+		return nil, social.Errorf(social.NotFound, "the post has no poll")
+	}
+	return renderPoll(p), nil
+}
+
+func (f *Front) vote(c *call) (any, error) {
+	var in struct {
+		Choices []int `param:"choices"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	if err := f.Posts.Vote(c.ctx, c.who, c.id(), in.Choices); err != nil {
+		return nil, err
+	}
+	return f.getPoll(c)
 }

@@ -28,12 +28,13 @@ type route struct {
 	scope   string // that a token must have, such as read:statuses; empty for any
 	serve   handler
 	policy  gateway.Policy
+	// takesFiles leaves a multipart body to the handler; see readFiles.
+	takesFiles bool
 	// token, if set, finds a bearer token outside the Authorization header.
 	token func(r *http.Request) string
 }
 
-// handle adds a route, and returns it for changes to its policy. If MaxBody is set to 0, the
-// handler reads the body itself.
+// handle adds a route, and returns it for changes to its policy.
 func (f *Front) handle(pattern string, need access, scope string, serve handler) *route {
 	rt := &route{pattern: pattern, need: need, scope: scope, serve: serve}
 	rt.policy = gateway.Policy{Session: true, Forward: true, Compress: true, MaxBody: maxBody, CORS: &cors}
@@ -65,6 +66,9 @@ func (f *Front) Policy(r *http.Request) gateway.Policy {
 		return gateway.Policy{CORS: &cors}
 	}
 	p := rt.policy
+	if rt.takesFiles && boundaryOf(r) != "" {
+		p.MaxBody, p.Slow = 0, true
+	}
 	if rt.token != nil {
 		p.Token = rt.token(r)
 	}

@@ -1,7 +1,9 @@
 package mastodon
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"grapevine/services/platform/text"
@@ -74,7 +76,22 @@ func visibilityName(v social.Visibility) string {
 	if v == social.Followers {
 		return private
 	}
-	return string(v)
+	return string(cmp.Or(v, social.Public))
+}
+
+func parseVisibility(param, name string) (social.Visibility, error) {
+	for _, v := range []social.Visibility{social.Public, social.Unlisted, social.Followers, social.Direct} {
+		if visibilityName(v) == name {
+			return v, nil
+		}
+	}
+	return "", social.InvalidField(param, "must be public, unlisted, private or direct")
+}
+
+// languageCode returns the language of a BCP 47 tag without its region or script, as apps expect it.
+func languageCode(tag string) *string {
+	code, _, _ := strings.Cut(tag, "-")
+	return nullable(code)
 }
 
 // status renders a post, or returns NotFound if its author is gone.
@@ -128,7 +145,8 @@ func (c *call) renderStatus(p *social.Post, people map[string]*account) *status 
 	address := author.URL + "/" + p.ID
 	s := &status{
 		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
-		Sensitive: p.Sensitive, SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), URI: address, URL: address,
+		Sensitive: p.Sensitive, SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
+		URI: address, URL: address,
 		Pinned: p.Pinned && p.Author == c.who.User, Content: c.paragraphs(p.Text, p.Entities), Account: author,
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: renderPoll(p), QuoteApproval: approvalOf(p),
 	}
@@ -140,6 +158,8 @@ func (c *call) renderStatus(p *social.Post, people map[string]*account) *status 
 	}
 	if v := p.Viewer; v != nil {
 		s.Favourited, s.Reblogged, s.Bookmarked = v.Liked, v.Reposted, v.Bookmarked
+		// Counts follow by fan-out, and must not contradict what the viewer just did.
+		s.FavouritesCount, s.ReblogsCount = max(s.FavouritesCount, recount(0, false, v.Liked)), max(s.ReblogsCount, recount(0, false, v.Reposted))
 	}
 	if quoted := c.renderStatus(p.Quoted, people); quoted != nil {
 		s.Quote = &quote{State: "accepted", QuotedStatus: quoted}
@@ -175,7 +195,7 @@ func (c *call) mentions(p *social.Post, people map[string]*account) []mention {
 }
 
 func approvalOf(p *social.Post) quoteApproval {
-	if p.Visibility == social.Followers || p.Visibility == social.Direct {
+	if !p.Visibility.Open() {
 		return quoteApproval{CurrentUser: "denied"}
 	}
 	return quoteApproval{Automatic: []string{"public"}, CurrentUser: "automatic"}

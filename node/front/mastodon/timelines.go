@@ -1,17 +1,28 @@
 package mastodon
 
-import "grapevine/services/social"
+import (
+	"slices"
+	"strings"
+
+	"grapevine/services/social"
+)
 
 func (f *Front) timelineRoutes() {
 	f.handle("GET /api/v1/timelines/home", member, "read:statuses", f.homeTimeline)
+	f.handle("GET /api/v1/timelines/public", visitor, "read:statuses", f.publicTimeline)
+	f.handle("GET /api/v1/timelines/tag/{tag}", visitor, "read:statuses", f.tagTimeline)
+	f.handle("GET /api/v1/timelines/list/{id}", member, "read:lists", f.listTimeline)
+	f.handle("GET /api/v1/accounts/{id}/statuses", visitor, "read:statuses", f.accountTimeline)
 }
 
 // postPage is a page of posts, as services return it.
 type postPage = social.Page[*social.Post]
 
+func postID(p *social.Post) string { return p.ID }
+
 // timeline answers with a page of a list of posts that is sorted by id.
 func (c *call) timeline(fetch func(social.Cut) (postPage, error)) ([]*status, error) {
-	posts, err := pageByID(c, statusPage, func(p *social.Post) string { return p.ID }, fetch)
+	posts, err := pageByID(c, statusPage, postID, fetch)
 	if err != nil {
 		return nil, err
 	}
@@ -21,5 +32,98 @@ func (c *call) timeline(fetch func(social.Cut) (postPage, error)) ([]*status, er
 func (f *Front) homeTimeline(c *call) (any, error) {
 	return c.timeline(func(cut social.Cut) (postPage, error) {
 		return f.Timelines.Home(c.ctx, c.who, social.PostFilter{}, cut)
+	})
+}
+
+func (f *Front) listTimeline(c *call) (any, error) {
+	return c.timeline(func(cut social.Cut) (postPage, error) {
+		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{}, cut)
+	})
+}
+
+// publicInput filters public timelines. All posts are local.
+type publicInput struct {
+	Remote    bool `param:"remote"`
+	OnlyMedia bool `param:"only_media"`
+}
+
+func (f *Front) publicTimeline(c *call) (any, error) {
+	var in publicInput
+	if err := c.bind(&in); err != nil || in.Remote {
+		return none{}, err
+	}
+	return c.timeline(func(cut social.Cut) (postPage, error) {
+		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{WithMedia: in.OnlyMedia}, cut)
+		return page, err
+	})
+}
+
+// maxMoreTags bounds each of any, all and none, as in Mastodon.
+const maxMoreTags = 4
+
+// foldTags returns the first valid hashtags of a list, folded.
+func foldTags(names []string) (tags []string) {
+	for _, name := range names {
+		if tag := social.FoldTag(name); tag != "" && len(tags) < maxMoreTags {
+			tags = append(tags, tag)
+		}
+	}
+	return tags
+}
+
+func (f *Front) tagTimeline(c *call) (any, error) {
+	var in struct {
+		publicInput
+		Any  []string `param:"any"`
+		All  []string `param:"all"`
+		None []string `param:"none"`
+	}
+	if err := c.bind(&in); err != nil || in.Remote {
+		return none{}, err
+	}
+	tags := append(foldTags([]string{c.Request.PathValue("tag")}), foldTags(in.Any)...)
+	filter := social.PostFilter{WithMedia: in.OnlyMedia, AllTags: strings.Join(foldTags(in.All), " "), NoTags: strings.Join(foldTags(in.None), " ")}
+	return c.timeline(func(cut social.Cut) (postPage, error) {
+		var all []*social.Post
+		more := false
+		for _, tag := range tags {
+			page, err := f.Timelines.Tagged(c.ctx, c.who, tag, filter, cut)
+			if err != nil {
+				return page, err
+			}
+			all, more = append(all, page.Items...), more || page.Next != ""
+		}
+		page := cutOut(all, postID, cut)
+		if more && len(page.Items) > 0 {
+			page.Next = page.Items[len(page.Items)-1].ID
+		}
+		return page, nil
+	})
+}
+
+func (f *Front) accountTimeline(c *call) (any, error) {
+	var in struct {
+		Pinned         bool   `param:"pinned"`
+		OnlyMedia      bool   `param:"only_media"`
+		ExcludeReplies bool   `param:"exclude_replies"`
+		ExcludeReblogs bool   `param:"exclude_reblogs"`
+		Tagged         string `param:"tagged"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	filter := social.PostFilter{WithMedia: in.OnlyMedia, NoReposts: in.ExcludeReblogs || in.Tagged != "", Tag: in.Tagged}
+	if in.ExcludeReplies {
+		filter.Replies = new(false)
+	}
+	return c.timeline(func(cut social.Cut) (postPage, error) {
+		if !in.Pinned {
+			return f.Posts.ByAuthor(c.ctx, c.who, c.id(), filter, cut)
+		}
+		page, err := f.Posts.Pinned(c.ctx, c.who, c.id(), cut)
+		page.Items = slices.DeleteFunc(page.Items, func(p *social.Post) bool {
+			return in.OnlyMedia && len(p.Media) == 0 || in.Tagged != "" && !slices.Contains(p.Tags, social.FoldTag(in.Tagged))
+		})
+		return page, err
 	})
 }

@@ -1,0 +1,121 @@
+package mastodon
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"grapevine/services/social"
+)
+
+func (f *Front) markRoutes() {
+	const status = "POST /api/v1/statuses/{id}/"
+	f.handle(status+"favourite", member, "write:favourites", mark(f.Posts.Like))
+	f.handle(status+"unfavourite", member, "write:favourites", mark(f.Posts.Unlike))
+	f.handle(status+"reblog", member, "write:statuses", f.reblog)
+	f.handle(status+"unreblog", member, "write:statuses", mark(f.Posts.Unrepost))
+	f.handle(status+"bookmark", member, "write:bookmarks", mark(f.Posts.Bookmark))
+	f.handle(status+"unbookmark", member, "write:bookmarks", mark(f.Posts.Unbookmark))
+	f.handle(status+"pin", member, "write:accounts", mark(f.Posts.Pin))
+	f.handle(status+"unpin", member, "write:accounts", mark(f.Posts.Unpin))
+
+	f.handle("GET /api/v1/statuses/{id}/favourited_by", visitor, "read:statuses", markedBy(f.Posts.Likes))
+	f.handle("GET /api/v1/statuses/{id}/reblogged_by", visitor, "read:statuses", markedBy(f.Posts.Reposts))
+	f.handle("GET /api/v1/favourites", member, "read:favourites", f.saved(social.MarkLike))
+	f.handle("GET /api/v1/bookmarks", member, "read:bookmarks", f.saved(social.MarkBookmark))
+}
+
+// postChange does something with a post, such as liking it.
+type postChange func(ctx context.Context, who social.Identity, id string) error
+
+func mark(change postChange) handler {
+	return func(c *call) (any, error) {
+		p, err := c.mark(change)
+		if err != nil {
+			return nil, err
+		}
+		return c.status(p)
+	}
+}
+
+// mark applies a change to the post of the path, or the original of a repost, and returns that post.
+// Counts follow by fan-out, but apps show the reply, so its counts are the earlier ones plus the change.
+func (c *call) mark(change postChange) (*social.Post, error) {
+	before, unseen := c.subject()
+	if err := change(c.ctx, c.who, c.id()); err != nil || unseen != nil { // a mark can be removed from a post that is hidden by now
+		return nil, cmp.Or(err, unseen)
+	}
+	shown, err := c.f.Posts.View(c.ctx, c.who, before.ID)
+	if err != nil || before.Counts == nil || before.Viewer == nil || shown.Viewer == nil {
+		return shown, err
+	}
+	after, counts := *shown, *before.Counts // the post may be shared with a cache
+	counts.Likes = recount(counts.Likes, before.Viewer.Liked, after.Viewer.Liked)
+	counts.Reposts = recount(counts.Reposts, before.Viewer.Reposted, after.Viewer.Reposted)
+	after.Counts = &counts
+	return &after, nil
+}
+
+// recount returns a count after the viewer's own mark has changed.
+func recount(n int, was, is bool) int {
+	switch {
+	case is && !was:
+		return n + 1
+	case was && !is:
+		return max(n-1, 0)
+	}
+	return n
+}
+
+// reblog returns the repost, with the original in it.
+func (f *Front) reblog(c *call) (any, error) {
+	if v := c.param("visibility"); v == private || v == string(social.Direct) {
+		return nil, unsupported("private boosts")
+	}
+	original, err := c.mark(f.Publishing.Repost)
+	if err != nil {
+		return nil, err
+	}
+	shown, err := f.Posts.RepostOf(c.ctx, c.who, original.ID)
+	if err != nil {
+		return nil, err
+	}
+	repost := *shown
+	repost.Reposted = original
+	return c.status(&repost)
+}
+
+// markedBy lists the accounts that did something with the post of the path.
+func markedBy(list func(context.Context, social.Identity, string, social.Cut) (userPage, error)) handler {
+	return func(c *call) (any, error) {
+		return c.accountList(func(cut social.Cut) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
+	}
+}
+
+// saved lists likes or bookmarks, the latest first. As in Mastodon, the ids in Link are not those of posts.
+func (f *Front) saved(kind social.MarkKind) handler {
+	return func(c *call) (any, error) {
+		p, err := c.paging(statusPage)
+		if err != nil {
+			return nil, err
+		}
+		cut, since := social.Cut{Limit: p.Limit}, ""
+		switch {
+		case p.MinID != "":
+			cut.Cursor = newerCursor + idAtOrBelow(p.MinID)
+		case p.MaxID != "":
+			cut.Cursor = idAtOrAbove(p.MaxID)
+		}
+		if p.SinceID != "" {
+			since = idAtOrBelow(p.SinceID)
+		}
+		page, err := f.Posts.Saved(c.ctx, c.who, kind, since, cut)
+		if err != nil {
+			return nil, err
+		}
+		if len(page.Items) > 0 {
+			c.link(page.Next, strings.TrimPrefix(page.Prev, newerCursor))
+		}
+		return c.statuses(page.Items)
+	}
+}

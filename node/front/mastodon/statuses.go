@@ -1,0 +1,111 @@
+package mastodon
+
+import (
+	"slices"
+	"time"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+func (f *Front) statusRoutes() {
+	f.handle("GET /api/v1/statuses", visitor, "read:statuses", f.getStatuses).policy.Local = true
+	f.handle("GET /api/v1/statuses/{id}", visitor, "read:statuses", func(c *call) (any, error) { return c.statusByID(c.id()) })
+	f.handle("GET /api/v1/statuses/{id}/context", visitor, "read:statuses", f.getContext).policy.Local = true
+	f.handle("GET /api/v1/statuses/{id}/history", visitor, "read:statuses", f.getHistory).policy.Local = true
+	f.handle("GET /api/v1/statuses/{id}/source", member, "read:statuses", f.getSource)
+}
+
+func (c *call) statusByID(id string) (*status, error) {
+	p, err := c.f.Posts.View(c.ctx, c.who, id)
+	if err != nil {
+		return nil, err
+	}
+	return c.status(p)
+}
+
+// subject returns the post of the path or, if that is a repost, the original.
+func (c *call) subject() (*social.Post, error) {
+	p, err := c.f.Posts.View(c.ctx, c.who, c.id())
+	if err == nil && p.Reposted != nil {
+		p = p.Reposted
+	}
+	return p, err
+}
+
+func (f *Front) getStatuses(c *call) (any, error) {
+	ids, err := c.ids()
+	if err != nil {
+		return nil, err
+	}
+	posts, err := f.Posts.Views(c.ctx, c.who, ids)
+	if err != nil {
+		return nil, err
+	}
+	return c.statuses(posts)
+}
+
+// maxThreadPages bounds a context, which Mastodon does not page, to 500 replies.
+const maxThreadPages = 5
+
+func (f *Front) getContext(c *call) (any, error) {
+	var ancestors, descendants []*social.Post
+	cut := social.Cut{Limit: social.MaxPage}
+	for range maxThreadPages {
+		thread, err := f.Posts.Thread(c.ctx, c.who, c.id(), cut)
+		if err != nil {
+			return nil, err
+		}
+		ancestors, descendants = thread.Ancestors, append(descendants, thread.Descendants...)
+		if cut.Cursor = thread.Next; cut.Cursor == "" {
+			break
+		}
+	}
+	above, err := c.statuses(ancestors)
+	if err != nil {
+		return nil, err
+	}
+	below, err := c.statuses(descendants)
+	return map[string][]*status{"ancestors": above, "descendants": below}, err
+}
+
+// statusEdit is Mastodon's StatusEdit. Only the text has versions; the rest is as it is now.
+type statusEdit struct {
+	Content          string       `json:"content"`
+	SpoilerText      string       `json:"spoiler_text"`
+	Sensitive        bool         `json:"sensitive"`
+	CreatedAt        time.Time    `json:"created_at"`
+	Account          *account     `json:"account"`
+	Poll             *poll        `json:"poll,omitzero"`
+	MediaAttachments []attachment `json:"media_attachments"`
+	Emojis           none         `json:"emojis"`
+}
+
+// getHistory returns the latest 100 versions of a post, oldest first.
+func (f *Front) getHistory(c *call) (any, error) {
+	p, err := c.subject()
+	if err != nil {
+		return nil, err
+	}
+	s, err := c.status(p)
+	if err != nil {
+		return nil, err
+	}
+	versions, err := f.Posts.History(c.ctx, c.who, p.ID, social.Cut{Limit: social.MaxPage})
+	var edits []statusEdit
+	for _, v := range slices.Backward(versions.Items) {
+		edits = append(edits, statusEdit{
+			Content: c.paragraphs(v.Text, text.Entities(v.Text)), CreatedAt: v.At,
+			SpoilerText: s.SpoilerText, Sensitive: s.Sensitive, Account: s.Account, Poll: s.Poll, MediaAttachments: s.MediaAttachments,
+		})
+	}
+	return edits, err
+}
+
+func (f *Front) getSource(c *call) (any, error) {
+	p, err := c.subject()
+	if err != nil {
+		return nil, err
+	}
+	return map[string]string{"id": p.ID, "text": p.Text, "spoiler_text": p.ContentWarning}, nil
+}

@@ -1,0 +1,49 @@
+package mastodon
+
+// unsupportedRoutes answers for what Grapevine lacks. Apps read these lists when they start or show
+// a profile, and many give up on an error, so the lists are empty. Writes fail and say why.
+func (f *Front) unsupportedRoutes() {
+	for _, r := range []struct {
+		path  string
+		need  access
+		scope string
+	}{
+		{"custom_emojis", anyone, ""},
+		{"trends/statuses", anyone, ""},
+		{"trends/links", anyone, ""},
+		{"timelines/link", anyone, ""},
+		{"accounts/{id}/featured_tags", anyone, ""},
+		{"accounts/{id}/endorsements", anyone, ""},
+		{"accounts/{id}/identity_proofs", anyone, ""},
+		{"announcements", member, ""},
+		{"domain_blocks", member, "read:blocks"},
+		{"endorsements", member, "read:accounts"},
+		{"featured_tags", member, "read:accounts"},
+		{"featured_tags/suggestions", member, "read:accounts"},
+	} {
+		f.handle("GET /api/v1/"+r.path, r.need, r.scope, func(*call) (any, error) { return none{}, nil })
+	}
+	for _, r := range []struct{ method, path, scope, what string }{
+		{"POST", "accounts/{id}/endorse", "write:accounts", "endorsements"},
+		{"POST", "accounts/{id}/unendorse", "write:accounts", "endorsements"},
+		{"POST", "accounts/{id}/pin", "write:accounts", "endorsements"},
+		{"POST", "accounts/{id}/unpin", "write:accounts", "endorsements"},
+		{"POST", "accounts/{id}/note", "write:accounts", "private notes on accounts"},
+		{"POST", "announcements/{id}/dismiss", "write:accounts", "announcements"},
+		{"PUT", "announcements/{id}/reactions/{name}", "write:favourites", "announcements"},
+		{"DELETE", "announcements/{id}/reactions/{name}", "write:favourites", "announcements"},
+		{"POST", "collections", "write:collections", "collections"},
+		{"POST", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
+		{"DELETE", "domain_blocks", "write:blocks", "domain blocks, since it does not federate"},
+		{"POST", "featured_tags", "write:accounts", "featured hashtags"},
+		{"DELETE", "featured_tags/{id}", "write:accounts", "featured hashtags"},
+		{"POST", "tags/{id}/feature", "write:accounts", "featured hashtags"},
+		{"POST", "tags/{id}/unfeature", "write:accounts", "featured hashtags"},
+		{"PUT", "statuses/{id}/interaction_policy", "write:statuses", "limiting who may quote a post"},
+		{"POST", "statuses/{id}/quotes/{quote}/revoke", "write:statuses", "revoking quotes"},
+		{"POST", "statuses/{id}/translate", "read:statuses", "translation"},
+		{"DELETE", "suggestions/{id}", "read:accounts", "dismissing suggestions"},
+	} {
+		f.handle(r.method+" /api/v1/"+r.path, member, r.scope, func(*call) (any, error) { return nil, unsupported(r.what) })
+	}
+}
