@@ -14,8 +14,8 @@ import (
 const protoInsights = "node/insights"
 
 // startInsights starts to count what other nodes and operators ask for, and returns the service
-// that adds up the figures of all nodes.
-func (n *Node) startInsights() *insights.Service {
+// that adds up the figures of all nodes, and the cache of those that anyone may know.
+func (n *Node) startInsights() (*insights.Service, *insights.Census) {
 	counter := insights.NewCounter(insights.Config{
 		Rows: n.store,
 		Users: func(p store.Partition, after string, limit int) ([]store.Entry, error) {
@@ -29,7 +29,10 @@ func (n *Node) startInsights() *insights.Service {
 		return counter.Answer(ctx, request)
 	})
 	n.parts.add("the count of insights", until(counter.Run))
-	return insights.New(figured{(*searched)(n)}, n.deps.Now)
+	service := insights.New(figured{(*searched)(n)}, n.deps.Now)
+	census := insights.NewCensus(service)
+	n.parts.add("the census", until(census.Run))
+	return service, census
 }
 
 // versions returns for each partition a number that changes with its rows.

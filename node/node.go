@@ -205,6 +205,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Posts: texts, Scheduler: later, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
 	}
 	finder, trending := n.startSearch(metrics, texts, accounts, relations), n.startTrends(metrics)
+	talks := conversations.New(n.store, texts, accounts)
+	figures, census := n.startInsights()
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: texts, Timelines: timelines, Previews: pages,
 		Publishing: publisher,
@@ -212,7 +214,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Media:         uploads,
 		Notifications: inbox,
 		Filters:       screens,
-		Conversations: conversations.New(n.store, texts, accounts),
+		Conversations: talks,
 		Live:          n.startLive(metrics, texts, inbox),
 		Changes:       feed,
 		Webhooks:      n.startWebhooks(metrics, content{inbox, texts}),
@@ -223,7 +225,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Search:        finder,
 		Trends:        trending,
 		Takeout:       archives,
-		Insights:      n.startInsights(),
+		Insights:      figures,
 		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Upgrading: n.upgrading, Now: n.deps.Now}),
 		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
@@ -246,6 +248,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		OAuth: oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now}),
 		Users: accounts, Graph: relations, Posts: texts, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: kept,
 		Notifications: inbox, Search: finder, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: later,
+		Filters: screens, Conversations: talks, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
 	})
 	if err != nil {
 		return err

@@ -25,10 +25,10 @@ var scopeOperations = map[social.Scope]string{
 	anyScope:  "log-out stream",
 	"profile": "get-current-session",
 
-	"read:accounts":  "get-user list-users list-followers list-following list-friends list-mutuals list-suggestions get-path list-likes list-reposts",
-	"write:accounts": "update-user set-avatar remove-avatar set-header remove-header dismiss-notice pin-post unpin-post",
-	"read:follows":   "get-relation list-relations list-follow-requests list-friend-requests",
-	"write:follows":  "follow unfollow approve-follower decline-follower remove-follower befriend unfriend",
+	"read:accounts":  "get-user list-users list-followers list-following list-friends list-mutuals list-suggestions get-path list-likes list-reposts get-posting-defaults",
+	"write:accounts": "update-user set-avatar remove-avatar set-header remove-header dismiss-notice pin-post unpin-post set-posting-defaults",
+	"read:follows":   "get-relation list-relations list-follow-requests list-friend-requests list-followed-tags",
+	"write:follows":  "follow unfollow approve-follower decline-follower remove-follower befriend unfriend follow-tag unfollow-tag",
 	"read:blocks":    "list-blocks",
 	"write:blocks":   "block unblock",
 	"read:mutes":     "list-mutes",
@@ -57,7 +57,7 @@ var scopeOperations = map[social.Scope]string{
 	"admin:read":          "list-actions list-filters",
 	"admin:read:accounts": "inspect-user inspect-posts",
 	"admin:read:reports":  "list-reports count-reports",
-	"admin:write":         "moderate add-filter remove-filter list-invites invite end-invite change-settings set-role",
+	"admin:write":         "moderate add-filter remove-filter list-invites invite end-invite change-settings set-role describe-community set-community-picture remove-community-picture",
 
 	noApps: `list-sessions renew-session end-session log-out-everywhere delete-user give-reset-code
 		get-security set-password set-email enrol-two-factor enable-two-factor disable-two-factor

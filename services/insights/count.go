@@ -49,6 +49,9 @@ func (n *counting) accounts(p store.Partition) (map[store.Slot][]string, error) 
 		}
 		for _, e := range page {
 			newcomers := slots[e.Key.Slot]
+			if !schema.StandingOf(e.Row).Hidden() {
+				n.sum.Open.Users++
+			}
 			if i := at(n.span.periods, social.TimeOf(e.Key.Sort)); i >= 0 {
 				n.sum.Periods[i].SignUps++
 				newcomers = append(newcomers, e.Key.Sort)
@@ -83,14 +86,21 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 		return period
 	}
 	tags, languages := map[[2]string]bool{}, map[[2]string]bool{} // with their authors
-	err := n.each(store.Range{Slot: slot, Family: schema.FamilyPost, After: schema.Earliest(n.span.first())}, func(e store.Entry) error {
+	err := n.each(store.Range{Slot: slot, Family: schema.FamilyPost}, func(e store.Entry) error {
 		p, err := schema.DecodePost(e.Key.Sort, e.Row)
 		if err != nil {
 			return err
 		}
 		i := act(p.Author, p.CreatedAt)
+		open := p.Visibility.Open() && p.RepostOf == ""
+		if open {
+			n.sum.Open.Posts++
+		}
 		if i < 0 || p.RepostOf != "" {
 			return nil
+		}
+		if open {
+			n.sum.Open.ByPeriod[i]++
 		}
 		n.sum.Periods[i].Posts++
 		if p.ReplyTo != "" {
@@ -141,6 +151,9 @@ func note(uses map[string]use, seen map[[2]string]bool, name, author string) {
 // fold adds the accounts of a slot to the numbers of accounts.
 func (n *counting) fold(active map[string]activity, newcomers []string) {
 	for _, a := range active {
+		if a.periods>>(len(n.sum.Periods)-recentPeriods) != 0 {
+			n.sum.Open.Active++
+		}
 		for i := range n.sum.Periods {
 			n.sum.Periods[i].Active += int(a.periods >> i & 1)
 		}

@@ -25,7 +25,21 @@ type figures struct {
 	Weeks     [][]int        `cbor:"2,keyasint"` // newcomers, then how many of them were active in this week and the next ones
 	Tags      map[string]use `cbor:"3,keyasint"`
 	Languages map[string]use `cbor:"4,keyasint"`
+	Open      openCounts     `cbor:"5,keyasint"`
 }
+
+// openCounts are the figures that anyone may know. Earlier releases send none.
+type openCounts struct {
+	Users    int               `cbor:"1,keyasint,omitempty"` // that are not hidden
+	Posts    int               `cbor:"2,keyasint,omitempty"` // public and unlisted, of all time
+	Active   int               `cbor:"3,keyasint,omitempty"` // in the last recentPeriods
+	ByPeriod [maxPeriods]int32 `cbor:"4,keyasint"`           // of Posts
+}
+
+const (
+	maxPeriods    = 30
+	recentPeriods = 4
+)
 
 // counts are those of a period.
 type counts struct {
@@ -77,6 +91,10 @@ func (f *figures) add(g *figures) {
 		for j, n := range week {
 			f.Weeks[i][j] += n
 		}
+	}
+	f.Open.Users, f.Open.Posts, f.Open.Active = f.Open.Users+g.Open.Users, f.Open.Posts+g.Open.Posts, f.Open.Active+g.Open.Active
+	for i, n := range g.Open.ByPeriod {
+		f.Open.ByPeriod[i] += n
 	}
 	addUses(f.Tags, g.Tags)
 	addUses(f.Languages, g.Languages)

@@ -75,9 +75,18 @@ func (s *Service) Insights(ctx context.Context, by string) (social.Insights, sto
 	if over.by == "" {
 		return social.Insights{}, store.Coverage{}, social.InvalidField("by", "must be day, week or month")
 	}
+	sum, coverage, err := s.gather(ctx, over, now)
+	if err != nil {
+		return social.Insights{}, coverage, err
+	}
+	return sum.shown(over), coverage, nil
+}
+
+// gather adds up the figures of all partitions.
+func (s *Service) gather(ctx context.Context, over span, now time.Time) (*figures, store.Coverage, error) {
 	sum, counting := newFigures(over), 0
 	ask := func(ctx context.Context, node string, partitions []store.Partition) (answer, []store.Partition, error) {
-		a, err := s.ask(ctx, node, request{Partitions: partitions, By: by, Now: now.UnixMilli()}, over)
+		a, err := s.ask(ctx, node, request{Partitions: partitions, By: over.by, Now: now.UnixMilli()}, over)
 		return a, a.Unanswered, err
 	}
 	coverage, err := scatter.GatherWithin(ctx, patience+scatter.AskTime, s.nodes, ask, func(a answer) {
@@ -86,9 +95,9 @@ func (s *Service) Insights(ctx context.Context, by string) (social.Insights, sto
 	})
 	coverage.Answered -= counting
 	if err != nil {
-		return social.Insights{}, coverage, fmt.Errorf("insights: %w", err)
+		return nil, coverage, fmt.Errorf("insights: %w", err)
 	}
-	return sum.shown(over), coverage, nil
+	return sum, coverage, nil
 }
 
 func (s *Service) ask(ctx context.Context, node string, r request, over span) (a answer, err error) {

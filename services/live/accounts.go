@@ -44,7 +44,8 @@ func (a *accounts) remove(user string, w *waiter) {
 	}
 }
 
-// Doubt makes the streams of an account return from Next, so that their tokens are checked.
+// Doubt makes the streams of an account return from Next, so that their tokens are checked. They
+// also read its followed hashtags and list members again.
 func (s *Service) Doubt(user string) {
 	a := &s.hub.accounts
 	a.mu.Lock()

@@ -209,10 +209,10 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 	for _, e := range all {
 		var data any
 		if e.change.Kind == KindDeleted {
-			if seen[0] {
+			if seen[0] && ch.lists(&gone[0]) {
 				data = social.PostDeleted{ID: e.ID}
 			}
-			seen = seen[1:]
+			seen, gone = seen[1:], gone[1:]
 		} else {
 			data, items = items[0], items[1:]
 		}

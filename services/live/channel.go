@@ -20,6 +20,16 @@ type channel struct {
 	kind  Kind // of its items
 	// filter is for posts.
 	filter social.PostFilter
+	// members are the authors of a list's channel. The map is nil for other channels.
+	members map[string]bool
+}
+
+// lists reports whether the channel has a post that its filter lets through.
+func (c channel) lists(p *social.Post) bool {
+	if c.members != nil {
+		return c.members[p.Author]
+	}
+	return c.name != "direct" || p.Visibility == social.Direct
 }
 
 // parseChannels reads the names of channels for a viewer.
@@ -42,7 +52,7 @@ func parseChannels(who social.Identity, names []string) ([]channel, error) {
 		}
 	}
 	if len(all) == 0 || len(all) > MaxChannels {
-		return nil, social.InvalidField("channels", "must be 1 to %d of home, notifications, public, tag:NAME and channel:NAME, separated by commas", MaxChannels)
+		return nil, social.InvalidField("channels", "must be 1 to %d of home, notifications, direct, public, list:ID, tag:NAME and channel:NAME, separated by commas", MaxChannels)
 	}
 	return all, nil
 }
@@ -63,6 +73,11 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 	case name == "home":
 		c.filter.Followed = true
 		c.list = listOf(schema.Home(who.User, ""))
+	case name == "direct": // each direct post has an entry in the homes of its author and its readers
+		c.list = listOf(schema.Home(who.User, ""))
+	case kind == "list" && named: // the viewer may be a member; refresh adds the others
+		c.name, c.owner, c.members = name, of, map[string]bool{}
+		c.list, c.filter.Context = listOf(schema.AuthorPost(who.User, "")), social.InHome
 	case name == "notifications":
 		c.kind, c.list = KindNotification, listOf(schema.Notification(who.User, ""))
 	case name == "public":
@@ -80,7 +95,7 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 			return c, social.InvalidField("channels", "%.80q: a channel's name is 1 to %d of a-z, 0-9, point, - and _", name, social.MaxChannel)
 		}
 	default:
-		return c, social.InvalidField("channels", "there is no channel %.80q: name home, notifications, public, tag:NAME or channel:NAME", name)
+		return c, social.InvalidField("channels", "there is no channel %.80q: name home, notifications, direct, public, list:ID, tag:NAME or channel:NAME", name)
 	}
 	if needsAccount && who.Anonymous() {
 		return c, &social.Error{Kind: social.Unauthenticated, Field: "Authorization", Detail: "log in to follow " + c.name + "; public and tag:NAME need no token"}

@@ -28,6 +28,8 @@ type Posts interface {
 	// Withdrawn reports for each deleted post whether Fresh would have returned it. Of a
 	// post, ID, Author, Visibility, Mentions, Tags and RepostOf are set.
 	Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error)
+	// FollowedTags returns the hashtags that who follows.
+	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
 
 // Inbox returns notifications and messages in the order of ids, with nil for one

@@ -46,6 +46,8 @@ type world struct {
 }
 
 // Fresh renders every post as its id.
+func (*world) FollowedTags(context.Context, social.Identity) ([]string, error) { return nil, nil }
+
 func (w *world) Fresh(ctx context.Context, _ social.Identity, ids []string, _ social.PostFilter) ([]*social.Post, []bool, error) {
 	all, absent := shown(ids), make([]bool, len(ids))
 	for i, id := range ids {

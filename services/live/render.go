@@ -56,6 +56,11 @@ func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []a
 		var posts []*social.Post
 		posts, absent, err = st.s.cfg.Posts.Fresh(ctx, st.who, ids, ch.filter)
 		items, err = untyped(posts, err)
+		for i, p := range posts {
+			if p != nil && !ch.lists(p) {
+				items[i] = nil
+			}
+		}
 	}
 	for i, item := range items {
 		if absent == nil && item == nil || absent != nil && absent[i] {

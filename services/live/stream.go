@@ -60,23 +60,26 @@ const (
 
 // Stream is one client's stream. It must be used by one goroutine only.
 type Stream struct {
-	s        *Service
-	w        *waiter
-	who      social.Identity
-	channels []channel
-	kinds    []Kind           // of the events that it gets, besides open, gap and closed
-	mains    []*tail          // one per channel, in the same order
-	acts     []act            // told of, oldest first
-	changes  *tail            // of changed, nil if the stream does not want any
-	at       time.Time        // time of the last home item, for merged authors
-	given    *given           // of public
-	authors  map[string]*tail // authors merged into home
-	pending  []Event          // returned by the next call of Next
-	home     int              // index of home in channels, -1 if absent
+	s         *Service
+	w         *waiter
+	who       social.Identity
+	channels  []channel
+	kinds     []Kind           // of the events that it gets, besides open, gap and closed
+	mains     []*tail          // one per channel, in the same order
+	acts      []act            // told of, oldest first
+	changes   *tail            // of changed, nil if the stream does not want any
+	at        time.Time        // time of the last home item, for merged authors
+	given     *given           // of public
+	authors   map[string]*tail // authors merged into home
+	sources   map[source]*tail // followed hashtags of home, and members of lists
+	refreshed time.Time        // when sources were last read
+	sent      []string         // the latest posts of home, which several sources may have
+	pending   []Event          // returned by the next call of Next
+	home      int              // index of home in channels, -1 if absent
 }
 
 // Open starts a stream of 1 to MaxChannels channels for who: home, notifications, public,
-// tag:NAME, channel:NAME. after, if not empty, is the id of the last event that the
+// direct, list:ID, tag:NAME, channel:NAME. after, if not empty, is the id of the last event that the
 // client received from any node; newer items of the channels in that stream are sent
 // first. types are the kinds of event to send; none stands for posts, notifications and
 // messages. Errors are Invalid for malformed channels, Unauthenticated for channels that
@@ -111,6 +114,16 @@ func (s *Service) Open(ctx context.Context, who social.Identity, channels []stri
 		return nil, err
 	}
 	return st, nil
+}
+
+// Hold opens a stream without channels, for a connection whose channels come and go. It counts
+// against the limits, and its Next reports doubts and draining like that of any other.
+func (s *Service) Hold(who social.Identity) (*Stream, error) {
+	w := newWaiter()
+	if err := s.hub.admit(who, w, s.cfg); err != nil {
+		return nil, err
+	}
+	return &Stream{s: s, w: w, who: who, home: -1}, nil
 }
 
 // parseKinds returns the kinds of event that types name.
@@ -157,10 +170,13 @@ func (st *Stream) Close() {
 	for _, t := range st.authors {
 		st.s.hub.leave(t)
 	}
+	for _, t := range st.sources {
+		st.s.hub.leave(t)
+	}
 	if st.changes != nil {
 		st.s.hub.leave(st.changes)
 	}
-	st.mains, st.authors, st.changes = nil, nil, nil
+	st.mains, st.authors, st.sources, st.changes = nil, nil, nil, nil
 	h := st.s.hub
 	h.accounts.remove(st.who.User, st.w)
 	h.mu.Lock()
@@ -210,6 +226,9 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 		if _, err := h.known(ctx, t.feed); err != nil {
 			return err
 		}
+	}
+	if err := st.beginSources(ctx); err != nil {
+		return err
 	}
 	st.greet()
 	return nil
@@ -278,7 +297,11 @@ func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 		default:
 		}
 		if st.w.doubted.Swap(false) {
+			st.refresh(schema.Majority(ctx))
 			return nil, nil
+		}
+		if st.s.cfg.Now().Sub(st.refreshed) >= refreshAge {
+			st.refresh(ctx)
 		}
 		if t, c := h.next(st.w, batch); t != nil {
 			events, err := st.take(ctx, t, c)
@@ -319,7 +342,7 @@ func (st *Stream) take(ctx context.Context, t *tail, c cut) ([]Event, error) {
 	if ch.list == public {
 		entries = slices.DeleteFunc(slices.Clone(entries), func(e entry) bool { return !st.given.lacks(e.ID) })
 	}
-	if t.feed.list.Family == schema.FamilyAuthorPost {
+	if t.feed.list.Family == schema.FamilyAuthorPost && int(t.tag) == st.home {
 		merged, err := st.merges(ctx, t)
 		if err != nil {
 			return nil, st.putOff(ctx, t, err)
@@ -350,7 +373,7 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 		if n, ok := item.(*social.Notification[*social.Post]); ok && st.isRepeated(n) {
 			continue
 		}
-		if id := entries[i].ID; item != nil {
+		if id := entries[i].ID; item != nil && (at != st.home || !st.wasSent(id)) {
 			events = append(events, Event{Kind: ch.kind, Channel: ch.name, Data: item})
 			first = cmp.Or(first, id)
 			st.s.metrics.gave(ch.kind, id, now)

@@ -11,6 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -67,6 +69,20 @@ func New(cfg Config) *Service {
 
 // MaxBytes returns the greatest size of an upload.
 func (s *Service) MaxBytes() int64 { return s.cfg.MaxBytes }
+
+// MaxPicture returns the greatest size of a picture, in bytes and in pixels.
+func (s *Service) MaxPicture() (size int64, pixels int) {
+	return min(s.cfg.MaxBytes, maxPictureBytes), s.cfg.MaxPixels
+}
+
+// Types returns the media types that Upload takes.
+func (s *Service) Types() []string {
+	types := []string{pictures.JPEG, pictures.PNG, pictures.GIF, pictures.WebP}
+	if len(s.cfg.Converter) > 0 {
+		types = append(types, pictures.HEIC, pictures.AVIF)
+	}
+	return append(types, slices.DeleteFunc(slices.Sorted(maps.Keys(played)), func(kind string) bool { return kind == matroska })...)
+}
 
 // Get returns something that who has uploaded.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Media, error) {

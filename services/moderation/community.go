@@ -43,6 +43,9 @@ func (s *Service) readCommunity(ctx context.Context) (social.Community, error) {
 		if err := schema.DecodeDocumentInto(e.Row, &c); err != nil {
 			return c, err
 		}
+		if at := e.Row.Time().Time(); at.After(c.UpdatedAt) {
+			c.UpdatedAt = at
+		}
 	}
 	c.Name = cmp.Or(c.Name, social.DefaultCommunityName)
 	s.community.Store(&c)

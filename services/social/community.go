@@ -1,13 +1,16 @@
 package social
 
+import "time"
+
 // Community describes a cluster to its visitors. An admin sets it.
 type Community struct {
-	Name        string   `json:"name" doc:"Grapevine, until an admin sets a name."`
-	Description string   `json:"description" doc:"Plain text. Apps use the first paragraph as a summary."`
-	Rules       []string `json:"rules" nullable:"false" doc:"Plain text, in the admin's order."`
-	Contact     string   `json:"contact" doc:"How to reach the admins, usually an e-mail address."`
-	ContactUser string   `json:"contact_user,omitempty" doc:"The id of the account to contact. It may have been deleted since."`
-	Picture     *Media   `json:"picture,omitempty"`
+	Name        string    `json:"name" doc:"Grapevine, until an admin sets a name."`
+	Description string    `json:"description" doc:"Plain text. Apps use the first paragraph as a summary."`
+	Rules       []string  `json:"rules" nullable:"false" doc:"Plain text, in the admin's order."`
+	Contact     string    `json:"contact" doc:"How to reach the admins, usually an e-mail address."`
+	ContactUser string    `json:"contact_user,omitempty" doc:"The id of the account to contact. It may have been deleted since."`
+	Picture     *Media    `json:"picture,omitempty"`
+	UpdatedAt   time.Time `json:"updated_at,omitzero" required:"false" doc:"When an admin last changed any of this."`
 }
 
 // CommunityPatch changes the members of the Community that are not nil. An empty value clears one.

@@ -9,5 +9,9 @@ type TrendingTag struct {
 	Score   float64 `json:"score" doc:"How far the number of accounts exceeds the usual: half the deviance of a Poisson distribution. Comparable between hashtags."`
 }
 
+// TagHistory is the use of a hashtag in public posts on each of the last seven days. A day is 24
+// hours, counted back from now; the latest comes first.
+type TagHistory [7]struct{ Posts, Authors int }
+
 // DefaultTrends is how many trending tags are returned when no limit is given.
 const DefaultTrends = 10

@@ -14,10 +14,21 @@ type count struct {
 	posts   int // of the window
 	authors int // of the window
 	usual   int // authors of each day of the baseline, summed over its days
+	days    history
+}
+
+// history has the posts and authors of the window, and then of each day of the baseline.
+type history [1 + baselineDays][2]int32
+
+func (h history) plus(g history) history {
+	for day := range h {
+		h[day][0], h[day][1] = h[day][0]+g[day][0], h[day][1]+g[day][1]
+	}
+	return h
 }
 
 func (n count) plus(m count) count {
-	return count{n.posts + m.posts, n.authors + m.authors, n.usual + m.usual}
+	return count{n.posts + m.posts, n.authors + m.authors, n.usual + m.usual, n.days.plus(m.days)}
 }
 
 // recount is the maximum age of counts while posts change.
@@ -86,11 +97,14 @@ func (p *part) count(now time.Time) map[string]count {
 		day := max(0, hour(now)-u.hour) / 24 // 0 is the window; clocks differ
 		for _, tag := range u.tags {
 			n := counts[tag]
+			daily := &n.days[min(day, baselineDays)]
+			daily[0]++
 			if day == 0 {
 				n.posts++
 			}
 			if w := (writer{tag, u.author, day}); !seen[w] {
 				seen[w] = true
+				daily[1]++
 				if day == 0 {
 					n.authors++
 				} else {

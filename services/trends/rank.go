@@ -42,10 +42,11 @@ type answer struct {
 }
 
 type tagCount struct {
-	Tag     string  `cbor:"1,keyasint"`
-	Posts   int     `cbor:"2,keyasint"`
-	Authors int     `cbor:"3,keyasint"`
-	Usual   float64 `cbor:"4,keyasint"` // authors per day of the baseline
+	Tag     string   `cbor:"1,keyasint"`
+	Posts   int      `cbor:"2,keyasint"`
+	Authors int      `cbor:"3,keyasint"`
+	Usual   float64  `cbor:"4,keyasint"`           // authors per day of the baseline
+	Days    *history `cbor:"5,keyasint,omitempty"` // of named tags only; earlier releases send none
 }
 
 func encode(a answer) ([]byte, error) { return cbor.Marshal(a) }
@@ -74,8 +75,10 @@ func choose(named []string, sum map[string]count, days int64) (chosen []tagCount
 	}
 	if len(named) > 0 {
 		for _, name := range named {
-			if sum[name] != (count{}) {
-				chosen = append(chosen, tag(name))
+			if n := sum[name]; n != (count{}) {
+				t := tag(name)
+				t.Days = &n.days
+				chosen = append(chosen, t)
 			}
 		}
 		return chosen, false
@@ -91,7 +94,11 @@ func choose(named []string, sum map[string]count, days int64) (chosen []tagCount
 }
 
 func (t tagCount) plus(u tagCount) tagCount {
-	return tagCount{u.Tag, t.Posts + u.Posts, t.Authors + u.Authors, t.Usual + u.Usual}
+	days := cmp.Or(t.Days, u.Days)
+	if t.Days != nil && u.Days != nil {
+		days = new(t.Days.plus(*u.Days))
+	}
+	return tagCount{u.Tag, t.Posts + u.Posts, t.Authors + u.Authors, t.Usual + u.Usual, days}
 }
 
 // trending computes a tag's score; see the package comment.
@@ -162,6 +169,25 @@ func (s *Service) Tags(ctx context.Context, limit int) ([]social.TrendingTag, st
 	}
 	slices.SortFunc(out, compare)
 	return out[:min(len(out), limit)], coverage, nil
+}
+
+// Histories returns the recent use of folded hashtags, in their order. Partitions that do not
+// answer are not counted.
+func (s *Service) Histories(ctx context.Context, names []string) ([]social.TagHistory, error) {
+	all := make([]social.TagHistory, len(names))
+	if len(names) == 0 {
+		return all, nil
+	}
+	tags, _, _, err := s.gather(ctx, names)
+	if err != nil {
+		return all, fmt.Errorf("history of hashtags: %w", err)
+	}
+	for i, name := range names {
+		for day, n := range cmp.Or(tags[name].Days, &history{}) {
+			all[i][day].Posts, all[i][day].Authors = int(n[0]), int(n[1])
+		}
+	}
+	return all, nil
 }
 
 // gather sums the counts of all partitions.

@@ -14,10 +14,14 @@ import (
 	"time"
 
 	"grapevine/node/front/gateway"
+	"grapevine/services/conversations"
+	"grapevine/services/filters"
 	"grapevine/services/graph"
+	"grapevine/services/insights"
 	"grapevine/services/jobs"
 	"grapevine/services/jobs/builtin"
 	"grapevine/services/lists"
+	"grapevine/services/live"
 	"grapevine/services/media"
 	"grapevine/services/moderation"
 	"grapevine/services/notify"
@@ -40,6 +44,10 @@ type Config struct {
 	// PostLimit is the limit that Publishing applies. Replies say what is left of it.
 	PostLimit *ratelimit.Limiter
 	Now       func() time.Time
+	// Version is that of the program.
+	Version string
+	// Announce has an account's streams, on all nodes, read its filters, hashtags and lists again.
+	Announce func(ctx context.Context, user string)
 
 	Users         *users.Service
 	OAuth         *oauth.Service
@@ -53,6 +61,10 @@ type Config struct {
 	Search        *search.Service
 	Trends        *trends.Service
 	Moderation    *moderation.Service
+	Filters       *filters.Service
+	Conversations *conversations.Service
+	Live          *live.Service
+	Census        *insights.Census
 	Jobs          *jobs.Service
 	Scheduler     *builtin.Service
 }
@@ -107,6 +119,9 @@ func (f *Front) routes() {
 
 	f.timelineRoutes()
 
+	f.instanceRoutes()
+	f.tagRoutes()
+	f.streamingRoutes()
 	f.webRoutes()
 }
 

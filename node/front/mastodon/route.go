@@ -103,6 +103,9 @@ func (f *Front) baseURL(x *gateway.Exchange) string {
 func (rt *route) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	c := w.(*call)
 	reply, err := rt.run(c)
+	if err == nil && rt.changesStreams() {
+		c.f.Announce(c.ctx, c.who.User)
+	}
 	switch {
 	case c.Status() != 0:
 	case err != nil:

@@ -1,0 +1,200 @@
+package mastodon
+
+import (
+	"cmp"
+	"math"
+	"net/mail"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+)
+
+// Apps choose their features by these: the release of Mastodon whose API is served, and its number.
+const (
+	mastodonVersion = "4.5.0"
+	apiVersion      = 7
+)
+
+func (f *Front) instanceRoutes() {
+	f.handle("GET /api/v1/instance", anyone, "", withCommunity((*call).instanceV1))
+	f.handle("GET /api/v2/instance", anyone, "", withCommunity((*call).instanceV2))
+	f.handle("GET /api/v1/instance/rules", anyone, "", withCommunity(func(_ *call, about community) (any, error) { return about.rules(), nil }))
+	f.handle("GET /api/v1/instance/extended_description", anyone, "", withCommunity((*call).extendedDescription))
+	f.handle("GET /api/v1/instance/activity", anyone, "", f.activity)
+	for _, path := range []string{"instance/peers", "instance/domain_blocks", "peers/search"} { // there is no federation
+		f.handle("GET /api/v1/"+path, anyone, "", func(*call) (any, error) { return none{}, nil })
+	}
+	f.handle("GET /api/v1/instance/translation_languages", anyone, "", func(*call) (any, error) { return struct{}{}, nil })
+	for _, path := range []string{"privacy_policy", "terms_of_service", "terms_of_service/{date}"} {
+		f.handle("GET /api/v1/instance/"+path, anyone, "", func(*call) (any, error) {
+			return nil, social.Errorf(social.NotFound, "this server has no such document; see its description and rules")
+		})
+	}
+	f.nodeInfoRoutes()
+}
+
+// community is what admins have set.
+type community struct {
+	social.Community
+	signUp social.SignUpMode
+}
+
+// withCommunity returns a handler that reads the community first.
+func withCommunity(serve func(*call, community) (any, error)) handler {
+	return func(c *call) (any, error) {
+		about, err := c.f.Moderation.Community(c.ctx)
+		if err != nil {
+			return nil, err
+		}
+		settings, err := c.f.Moderation.Settings(c.ctx)
+		if err != nil {
+			return nil, err
+		}
+		return serve(c, community{about, settings.SignUp})
+	}
+}
+
+// open reports whether people can sign up without an invitation.
+func (a community) open() bool {
+	return a.signUp == social.SignUpOpen || a.signUp == social.SignUpApproval
+}
+
+// summary returns the first paragraph of the description.
+func (a community) summary() string {
+	first, _, _ := strings.Cut(a.Description, "\n\n")
+	return first
+}
+
+// email returns the contact if that is an e-mail address. The member is required, so otherwise it
+// is an address that says not to write.
+func (a community) email(site *url.URL) string {
+	if address, err := mail.ParseAddress(a.Contact); err == nil {
+		return address.Address
+	}
+	return "noreply@" + site.Hostname()
+}
+
+type rule struct {
+	ID   string `json:"id"`
+	Text string `json:"text"`
+	Hint string `json:"hint"`
+}
+
+func (a community) rules() []rule {
+	all := make([]rule, len(a.Rules))
+	for i, text := range a.Rules {
+		all[i] = rule{ID: strconv.Itoa(i + 1), Text: text}
+	}
+	return all
+}
+
+// object is a part of a reply that has no type of its own.
+type object = map[string]any
+
+// site returns the base URL in parts.
+func (c *call) site() *url.URL {
+	site, err := url.Parse(c.base)
+	if err != nil {
+		return &url.URL{Host: "localhost"} // the request had a malformed Host
+	}
+	return site
+}
+
+func (c *call) streamingURL() string { return "ws" + strings.TrimPrefix(c.base, "http") }
+
+// release returns the program's version, without the commit.
+func (f *Front) release() string {
+	version, _, _ := strings.Cut(f.Version, " ")
+	return cmp.Or(strings.Trim(version, "v()"), "devel")
+}
+
+func (f *Front) compatibleVersion() string {
+	return mastodonVersion + " (compatible; Grapevine " + f.release() + ")"
+}
+
+// contact returns the community's contact account, or nil.
+func (c *call) contact(about community) (*account, error) {
+	if about.ContactUser == "" {
+		return nil, nil
+	}
+	people, err := c.accountsByID([]string{about.ContactUser})
+	return people[about.ContactUser], unlessUnavailable(err)
+}
+
+func (c *call) thumbnail(about community) object {
+	picture := cmp.Or(about.Picture, &social.Media{URL: defaultHeader})
+	return object{"url": c.base + picture.URL, "blurhash": nullable(picture.BlurHash)}
+}
+
+// limits returns the part of the configuration that both versions of the instance have. Where
+// Grapevine has no limit, it is the greatest number that all apps can read.
+func (f *Front) limits() object {
+	const unlimited = math.MaxInt32
+	pictureBytes, pixels := f.Media.MaxPicture()
+	return object{
+		"accounts": object{
+			"max_featured_tags": 0, "max_pinned_statuses": social.MaxPins, "max_display_name_length": social.MaxDisplayName,
+			"max_note_length": social.MaxBio, "max_profile_fields": social.MaxProfileFields,
+			"profile_field_name_limit": social.MaxFieldName, "profile_field_value_limit": social.MaxFieldValue,
+		},
+		// Links count in full, which this member cannot say. It has Mastodon's value.
+		"statuses": object{"max_characters": social.MaxText, "max_media_attachments": social.MaxPictures, "characters_reserved_per_url": 23},
+		"media_attachments": object{
+			"supported_mime_types": f.Media.Types(), "description_limit": social.MaxDescription,
+			"image_size_limit": pictureBytes, "image_matrix_limit": pixels,
+			"video_size_limit": min(f.Media.MaxBytes(), unlimited), "video_matrix_limit": unlimited, "video_frame_rate_limit": unlimited,
+		},
+		"polls": object{"max_options": social.MaxOptions, "max_characters_per_option": social.MaxOption, "min_expiration": 1, "max_expiration": unlimited},
+	}
+}
+
+// languages are those of the console.
+var languages = []string{"en"}
+
+func (c *call) instanceV1(about community) (any, error) {
+	contact, err := c.contact(about)
+	site, totals := c.site(), c.f.Census.Totals(c.ctx)
+	return object{
+		"uri": site.Host, "title": about.Name, "version": c.f.compatibleVersion(), "languages": languages,
+		"short_description": about.summary(), "description": c.paragraphs(about.Description, text.Entities(about.Description)),
+		"email": about.email(site), "contact_account": contact, "thumbnail": c.thumbnail(about)["url"], "rules": about.rules(),
+		"registrations": about.open(), "approval_required": about.signUp == social.SignUpApproval, "invites_enabled": false,
+		"urls":          object{"streaming_api": c.streamingURL()},
+		"stats":         object{"user_count": totals.Users, "status_count": totals.Posts, "domain_count": 0},
+		"configuration": c.f.limits(), "max_toot_chars": social.MaxText, // for apps that predate configuration
+	}, err
+}
+
+func (c *call) instanceV2(about community) (any, error) {
+	contact, err := c.contact(about)
+	site, configuration := c.site(), c.f.limits()
+	configuration["urls"] = object{"streaming": c.streamingURL(), "about": c.base + "/#/about"}
+	configuration["translation"] = object{"enabled": false}
+	return object{
+		"domain": site.Host, "title": about.Name, "description": about.summary(), "languages": languages,
+		"version": c.f.compatibleVersion(), "api_versions": object{"mastodon": apiVersion}, "source_url": c.base + "/docs",
+		"thumbnail": c.thumbnail(about), "icon": none{}, "rules": about.rules(), "configuration": configuration,
+		"usage":         object{"users": object{"active_month": c.f.Census.Totals(c.ctx).Active}},
+		"contact":       object{"email": about.email(site), "account": contact},
+		"registrations": object{"enabled": about.open(), "approval_required": about.signUp == social.SignUpApproval, "reason_required": false, "message": nil},
+	}, err
+}
+
+func (c *call) extendedDescription(about community) (any, error) {
+	return object{"updated_at": cmp.Or(about.UpdatedAt, time.Unix(0, 0).UTC()), "content": c.paragraphs(about.Description, text.Entities(about.Description))}, nil
+}
+
+// activity reports active accounts as logins, which are not counted.
+func (f *Front) activity(c *call) (any, error) {
+	var weeks []object
+	for _, w := range f.Census.Totals(c.ctx).Weeks {
+		weeks = append(weeks, object{
+			"week": unixText(w.Start), "statuses": strconv.Itoa(w.Posts), "logins": strconv.Itoa(w.Active), "registrations": strconv.Itoa(w.SignUps),
+		})
+	}
+	return weeks, nil
+}

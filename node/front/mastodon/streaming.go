@@ -1,0 +1,190 @@
+package mastodon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"grapevine/node/front/gateway"
+	"grapevine/services/live"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	streamingPath = "/api/v1/streaming"
+	// heartbeat is the interval of keep-alives, at which the token is checked again, too.
+	heartbeat = 15 * time.Second
+	// maxSubscriptions bounds those of one connection. Each also counts against the limits of
+	// services/live, as does the connection itself.
+	maxSubscriptions = 16
+)
+
+func (f *Front) streamingRoutes() {
+	f.handle("GET "+streamingPath+"/health", anyone, "", func(c *call) (any, error) {
+		c.Header().Set("Content-Type", "text/plain")
+		_, err := c.Write([]byte("OK"))
+		return nil, err
+	})
+	for _, path := range []string{streamingPath, streamingPath + "/{stream...}"} {
+		rt := f.handle("GET "+path, visitor, "", f.stream) // services/live checks the scopes
+		rt.policy.Stream, rt.policy.Compress, rt.token = true, false, streamingToken
+	}
+}
+
+// streamingToken finds the token where a browser can put it, since it cannot set headers.
+func streamingToken(r *http.Request) string {
+	return cmp.Or(r.URL.Query().Get("access_token"), socketProtocol(r))
+}
+
+// changesStreams reports whether a route changes what the open streams of an account should send.
+func (rt *route) changesStreams() bool {
+	return rt.scope == "write:filters" || rt.scope == "write:lists" || strings.HasPrefix(rt.pattern, "POST /api/v1/tags/")
+}
+
+// event is a message of a stream.
+type event struct {
+	Stream  []string `json:"stream"`
+	Name    string   `json:"event"`
+	Payload string   `json:"payload,omitempty"` // JSON, or the id of a deleted post
+}
+
+// sink sends events to a client. It is safe for concurrent use. A call fails if the client accepts
+// nothing for gateway.StallTimeout.
+type sink interface {
+	send(ctx context.Context, e event) error
+	beat(ctx context.Context) error
+}
+
+var errRevoked = errors.New("the token is no longer valid")
+
+// connection is a client's WebSocket or event stream. Each subscription has a goroutine.
+type connection struct {
+	*call
+	held    *live.Stream    // counts the connection, and says when to check its token
+	open    context.Context // ends with the connection
+	end     context.CancelCauseFunc
+	out     sink
+	workers sync.WaitGroup
+	// subscriptions belongs to one goroutine at a time: the handler, and then the reader of a WebSocket.
+	subscriptions map[topic]*subscription
+}
+
+// stream serves a connection until the client leaves, the token ends or the node stops.
+func (f *Front) stream(c *call) (any, error) {
+	held, err := f.Live.Hold(c.who)
+	if err != nil {
+		return nil, err
+	}
+	defer held.Close()
+	// The request's session does not apply to later reads: what wakes a stream names the writes they must see.
+	open, end := context.WithCancelCause(store.WithRequest(c.ClientContext(), nil))
+	conn := &connection{call: c, held: held, open: open, end: end, subscriptions: map[topic]*subscription{}}
+	defer conn.workers.Wait()
+	defer end(nil)
+
+	upgrade := strings.EqualFold(c.Request.Header.Get("Upgrade"), "websocket")
+	var first *subscription
+	if t := c.requestedTopic(); t.Stream != "" || !upgrade {
+		if first, err = conn.subscribe(c.ctx, t); err != nil {
+			return nil, err
+		}
+	}
+	serve := conn.serveEvents
+	if upgrade {
+		serve = conn.serveSocket
+	}
+	c.LimitSendBuffer()
+	started := false
+	err = serve(func() {
+		if started = true; first != nil {
+			conn.workers.Go(first.run)
+		}
+	})
+	if first != nil && !started {
+		first.close()
+	}
+	return nil, err
+}
+
+// requestedTopic returns the topic that the path or the query names, if any.
+func (c *call) requestedTopic() topic {
+	t := topic{Stream: strings.ReplaceAll(c.Request.PathValue("stream"), "/", ":"), Tag: c.param("tag"), List: c.param("list")}
+	t.Stream = cmp.Or(t.Stream, c.param("stream"))
+	if only := c.param("only_media"); strings.HasPrefix(t.Stream, "public") && (only == "true" || only == "1") {
+		t.Stream = strings.TrimSuffix(t.Stream, ":media") + ":media"
+	}
+	return t
+}
+
+// watch sends keep-alives and checks the token until the connection ends, and returns the reason.
+func (c *connection) watch() error {
+	for {
+		if c.who.User != "" && c.Revoked(c.open) {
+			return errRevoked
+		}
+		ctx, cancel := context.WithTimeout(c.open, heartbeat)
+		_, err := c.held.Next(ctx)
+		cancel()
+		switch {
+		case c.open.Err() != nil:
+			return context.Cause(c.open)
+		case errors.Is(err, context.DeadlineExceeded):
+			err = c.out.beat(c.open)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// serveEvents serves the connection as server-sent events. It calls start once events can be sent.
+func (c *connection) serveEvents(start func()) error {
+	c.Header().Set("Content-Type", "text/event-stream")
+	c.Header().Set("X-Accel-Buffering", "no") // a buffering proxy would delay events
+	if c.Request.Method == http.MethodHead {
+		c.WriteHeader(http.StatusOK)
+		return nil
+	}
+	w := &eventWriter{x: c.Exchange, quoteIDs: strings.HasPrefix(c.Request.UserAgent(), "mastodonpy")}
+	if err := w.write(":)\n"); err != nil {
+		return err
+	}
+	c.out = w
+	start()
+	return c.watch()
+}
+
+// eventWriter is the sink for server-sent events.
+type eventWriter struct {
+	x *gateway.Exchange
+	// quoteIDs is for Mastodon.py, which reads all data as JSON, and stops at an id that is not a number.
+	quoteIDs bool
+	mu       sync.Mutex
+}
+
+func (w *eventWriter) send(_ context.Context, e event) error {
+	data := cmp.Or(e.Payload, "{}") // an event without data would be dropped
+	if _, isID := social.SlotOf(data); isID && w.quoteIDs {
+		data = `"` + data + `"`
+	}
+	return w.write("event: " + e.Name + "\ndata: " + data + "\n\n")
+}
+
+// beat sends a comment. No blank line follows, which some apps would take for an empty event.
+func (w *eventWriter) beat(context.Context) error { return w.write(":thump\n") }
+
+func (w *eventWriter) write(s string) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	control := http.NewResponseController(w.x)
+	_ = control.SetWriteDeadline(time.Now().Add(gateway.StallTimeout)) // fails only for a writer that is not net/http's
+	if _, err := w.x.Write([]byte(s)); err != nil {
+		return err
+	}
+	return control.Flush()
+}

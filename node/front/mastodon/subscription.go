@@ -1,0 +1,206 @@
+package mastodon
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"grapevine/services/live"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+)
+
+// topic is what a client subscribes to.
+type topic struct {
+	Stream string `json:"stream"`
+	Tag    string `json:"tag"`
+	List   string `json:"list"`
+}
+
+// normal returns the topic without the parameter that its stream does not take.
+func (t topic) normal() topic {
+	if !strings.HasPrefix(t.Stream, "hashtag") {
+		t.Tag = ""
+	}
+	if t.Stream != "list" {
+		t.List = ""
+	}
+	return t
+}
+
+// name returns the stream member of the topic's events. Apps compare it with what they asked for.
+func (t topic) name() []string {
+	if parameter := t.Tag + t.List; parameter != "" {
+		return []string{t.Stream, parameter}
+	}
+	return []string{t.Stream}
+}
+
+// channels returns the channels of services/live that make up the topic. There are none for posts of
+// other servers.
+func (t topic) channels(who social.Identity) ([]string, error) {
+	switch t.Stream {
+	case "user":
+		if !who.Allows("read:notifications") {
+			return []string{"home"}, nil
+		}
+		return []string{"home", "notifications"}, nil
+	case "user:notification":
+		return []string{"notifications"}, nil
+	case "direct":
+		return []string{"direct"}, nil
+	case "public", "public:local", "public:media", "public:local:media":
+		return []string{"public"}, nil
+	case "public:remote", "public:remote:media":
+		return nil, nil
+	case "hashtag", "hashtag:local":
+		if social.FoldTag(t.Tag) == "" {
+			return nil, malformed("tag must name a hashtag")
+		}
+		return []string{"tag:" + t.Tag}, nil
+	case "list":
+		if t.List == "" {
+			return nil, malformed("list must be the id of one of your lists")
+		}
+		return []string{"list:" + t.List}, nil
+	}
+	return nil, malformed("stream must be user, user:notification, public, public:local, hashtag, list or direct")
+}
+
+// subscription turns a stream of services/live into the events of a topic.
+type subscription struct {
+	call   // a copy, whose context ends with the subscription
+	topic  topic
+	conn   *connection
+	stream *live.Stream
+	cancel context.CancelFunc
+
+	// The user stream tells of changes to the account's filters.
+	filters     []byte // as JSON
+	filtersRead time.Time
+}
+
+// subscribe opens a subscription, which the caller must run or close. It returns nil if the connection
+// has it already, or if the topic has no events.
+func (c *connection) subscribe(ctx context.Context, t topic) (*subscription, error) {
+	t = t.normal()
+	channels, err := t.channels(c.who)
+	switch {
+	case len(channels) == 0 || c.subscriptions[t] != nil:
+		return nil, err
+	case len(c.subscriptions) >= maxSubscriptions:
+		return nil, social.Errorf(social.Invalid, "a connection has at most %d subscriptions; unsubscribe from one first", maxSubscriptions)
+	}
+	stream, err := c.f.Live.Open(ctx, c.who, channels, "", string(live.KindPost), string(live.KindUpdated), string(live.KindDeleted), string(live.KindNotification))
+	if err != nil {
+		return nil, err
+	}
+	s := &subscription{call: *c.call, topic: t, conn: c, stream: stream}
+	s.ctx, s.cancel = context.WithCancel(c.open)
+	s.filtersChanged(ctx)
+	c.subscriptions[t] = s
+	return s, nil
+}
+
+func (c *connection) unsubscribe(t topic) {
+	if s := c.subscriptions[t.normal()]; s != nil {
+		s.cancel()
+		delete(c.subscriptions, s.topic)
+	}
+}
+
+func (s *subscription) close() {
+	s.cancel()
+	s.stream.Close()
+}
+
+// run sends events until the subscription is cancelled. If that fails, it ends the connection.
+func (s *subscription) run() {
+	defer s.close()
+	for s.ctx.Err() == nil {
+		// Next must return now and then to notice new hashtags and list members.
+		ctx, cancel := context.WithTimeout(s.ctx, heartbeat)
+		events, err := s.stream.Next(ctx)
+		cancel()
+		if err == nil || errors.Is(err, context.DeadlineExceeded) {
+			err = s.forward(events)
+		}
+		if idle := len(events) == 0; err == nil && (idle || time.Since(s.filtersRead) > heartbeat) && s.filtersChanged(s.ctx) {
+			err = s.send("filters_changed", "")
+		}
+		if errors.Is(err, live.ErrDraining) {
+			return // the connection learns that, too
+		}
+		if err != nil && s.ctx.Err() == nil {
+			s.conn.end(err)
+		}
+	}
+}
+
+// filtersChanged reads the filters of a user stream, and reports whether they differ from those it
+// read last. It asks a majority, since the announcement of a change may overtake the change.
+func (s *subscription) filtersChanged(ctx context.Context) bool {
+	if s.topic.Stream != "user" {
+		return false
+	}
+	s.filtersRead = time.Now()
+	all, err := s.f.Filters.List(schema.Majority(ctx), s.who)
+	if err != nil {
+		return false // they are read again with the next heartbeat
+	}
+	before := s.filters
+	s.filters = schema.Document(all)
+	return before != nil && !bytes.Equal(before, s.filters)
+}
+
+func (s *subscription) forward(events []live.Event) error {
+	for _, e := range events {
+		name, entity, err := s.translate(e)
+		if social.KindOf(err) == social.NotFound || err == nil && name == "" {
+			continue
+		}
+		if err == nil {
+			err = s.send(name, entity)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// translate returns the name and entity of Mastodon's event. The name is empty if there is none.
+func (s *subscription) translate(e live.Event) (name string, entity any, err error) {
+	switch data := e.Data.(type) {
+	case social.PostDeleted:
+		return "delete", data.ID, nil
+	case *social.Post:
+		if strings.HasSuffix(s.topic.Stream, ":media") && len(data.Media) == 0 {
+			return "", nil, nil
+		}
+		if name = "update"; e.Kind == live.KindUpdated {
+			name = "status.update"
+		}
+		entity, err = s.status(data)
+	}
+	return name, entity, err
+}
+
+// send sends an entity as JSON, and a string as it is.
+func (s *subscription) send(name string, entity any) error {
+	payload, isText := entity.(string)
+	if !isText {
+		encoded, err := social.JSON(entity)
+		if err != nil {
+			return err
+		}
+		payload = string(encoded)
+	}
+	if err := s.ctx.Err(); err != nil {
+		return err
+	}
+	// Not s.ctx: unsubscribing during a write would close a WebSocket.
+	return s.conn.out.send(s.conn.open, event{Stream: s.topic.name(), Name: name, Payload: payload})
+}

@@ -1,0 +1,118 @@
+package live
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+const (
+	// refreshAge is the age at which Next reads the followed hashtags and list members again.
+	// Service.Doubt has them read at once.
+	refreshAge = 10 * time.Second
+	// maxSources bounds the followed hashtags and list members of one stream together.
+	maxSources = 500
+	// maxSent bounds the posts of home that a stream remembers, to send each once.
+	maxSent = 64
+)
+
+// source is a further list that feeds a channel: a followed hashtag, or a member's posts.
+type source struct {
+	channel int
+	list    list
+}
+
+// beginSources joins the sources of a new stream, and waits until they are being followed. It fails
+// with NotFound if the viewer has no list that a channel names.
+func (st *Stream) beginSources(ctx context.Context) error {
+	for _, c := range st.channels {
+		if c.members == nil {
+			continue
+		}
+		missing := social.Errorf(social.NotFound, "you have no list %.40q", c.owner)
+		if _, isID := social.SlotOf(c.owner); !isID {
+			return missing
+		}
+		rows, err := st.s.cfg.Store.GetMany(schema.Everyone(ctx), []store.Key{schema.UserList(st.who.User, c.owner)})
+		if err != nil {
+			return err
+		}
+		if !rows[0].Exists() {
+			return missing
+		}
+	}
+	st.refresh(ctx)
+	for _, t := range st.sources {
+		if _, err := st.s.hub.known(ctx, t.feed); err != nil {
+			break // like a page of home, a stream does without an owner that is down
+		}
+	}
+	return nil
+}
+
+// refresh makes the sources match the viewer's followed hashtags and list members. If these cannot
+// be read, the sources stay as they are until the next call.
+func (st *Stream) refresh(ctx context.Context) {
+	st.refreshed = st.s.cfg.Now()
+	wanted, err := st.wantedSources(ctx)
+	if err != nil {
+		st.s.cfg.Logger.Debug("a stream cannot read its hashtags and lists; it will try again", "error", err)
+		return
+	}
+	tails := map[source]*tail{}
+	for _, s := range wanted[:min(len(wanted), maxSources)] {
+		if tails[s] = st.sources[s]; tails[s] == nil {
+			tails[s], _ = st.s.hub.join(s.list, st.w, uint64(s.channel), nil)
+		}
+	}
+	for s, t := range st.sources {
+		if tails[s] == nil {
+			st.s.hub.leave(t)
+		}
+	}
+	st.sources = tails
+}
+
+func (st *Stream) wantedSources(ctx context.Context) (wanted []source, _ error) {
+	for i, c := range st.channels {
+		switch {
+		case i == st.home:
+			tags, err := st.s.cfg.Posts.FollowedTags(ctx, st.who)
+			if err != nil {
+				return nil, err
+			}
+			for _, tag := range tags {
+				wanted = append(wanted, source{i, listOf(schema.Tagged(tag, ""))})
+			}
+		case c.members != nil:
+			rows, err := st.s.cfg.Store.Scan(ctx, schema.ListMembers(st.who.User, c.owner, "", social.MaxListMembers))
+			if err != nil {
+				return nil, err
+			}
+			clear(c.members)
+			for _, e := range rows {
+				_, _, member := schema.SplitListMember(e.Key)
+				if c.members[member] = true; member != st.who.User {
+					wanted = append(wanted, source{i, listOf(schema.AuthorPost(member, ""))})
+				}
+			}
+		}
+	}
+	return wanted, nil
+}
+
+// wasSent reports whether a post of home was just sent from another source, and remembers it if not.
+func (st *Stream) wasSent(id string) bool {
+	if len(st.sources) == 0 {
+		return false
+	}
+	if slices.Contains(st.sent, id) {
+		return true
+	}
+	st.sent = append(st.sent[max(0, len(st.sent)-maxSent+1):], id)
+	return false
+}
