@@ -1,0 +1,222 @@
+package mastodon_test
+
+import (
+	"encoding/base64"
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/pquerna/otp/totp"
+
+	"grapevine/node/front/mastodon"
+	"grapevine/services/oauth"
+	"grapevine/services/social"
+)
+
+const (
+	callback = "owl://back?from=grapevine"
+	// The example of RFC 7636, appendix B.
+	verifier  = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk"
+	challenge = "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
+)
+
+// oauthClient is a registered app that may ask for any scope.
+type oauthClient struct {
+	*app
+	clientID, secret string
+}
+
+func registerClient(t testing.TB) oauthClient {
+	t.Helper()
+	a := visitor(t)
+	made := a.post("/api/v1/apps", object{
+		"client_name": "<b>Owl</b>", "redirect_uris": []string{callback, oauth.OutOfBand}, "scopes": "read write follow push admin:read admin:write",
+	}).has("website", nil, "redirect_uris.#", 2)
+	return oauthClient{a, made.at("client_id"), made.at("client_secret")}
+}
+
+// send posts the client's credentials, and further pairs of name and value.
+func (c oauthClient) send(path string, pairs ...string) reply {
+	c.t.Helper()
+	form := url.Values{"client_id": {c.clientID}, "client_secret": {c.secret}}
+	for pair := range slices.Chunk(pairs, 2) {
+		form.Set(pair[0], pair[1])
+	}
+	return c.try("POST", path, form)
+}
+
+// holding returns an app with the token of a reply.
+func (c oauthClient) holding(granted reply) *app {
+	c.t.Helper()
+	return &app{t: c.t, cluster: c.cluster, token: granted.is(200).at("access_token")}
+}
+
+func (c oauthClient) logIn(name, scope string) *app {
+	c.t.Helper()
+	return c.holding(c.send("/oauth/token", "grant_type", "password", "username", name, "password", password, "scope", scope))
+}
+
+func (c oauthClient) consentPage(redirect string) reply {
+	c.t.Helper()
+	return c.try("GET", "/oauth/authorize/?"+url.Values{
+		"response_type": {"code"}, "client_id": {c.clientID}, "redirect_uri": {redirect}, "scope": {"read write:statuses"}, "state": {`a "b"&c`},
+		"code_challenge": {challenge}, "code_challenge_method": {"S256"},
+	}.Encode(), nil)
+}
+
+var hiddenField = regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`)
+
+// filledIn returns the form of a page, with further pairs of name and value.
+func filledIn(page reply, pairs ...string) url.Values {
+	form := url.Values{}
+	for _, field := range hiddenField.FindAllStringSubmatch(string(page.body), -1) {
+		form.Set(field[1], html.UnescapeString(field[2]))
+	}
+	for pair := range slices.Chunk(pairs, 2) {
+		form.Set(pair[0], pair[1])
+	}
+	return form
+}
+
+func (c oauthClient) submit(page reply, pairs ...string) reply {
+	c.t.Helper()
+	return c.try("POST", "/oauth/authorize", filledIn(page, pairs...))
+}
+
+// redirected returns the parameters with which a reply sends the browser to the callback.
+func redirected(r reply) url.Values {
+	r.t.Helper()
+	to := r.is(http.StatusFound).header.Get("Location")
+	query := must(url.Parse(to)).Query()
+	if !strings.HasPrefix(to, callback+"&") || query.Get("state") != `a "b"&c` {
+		r.t.Errorf("redirected to %s", to)
+	}
+	return query
+}
+
+func TestACodeRacedOnAllNodesGivesOneToken(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	code := redirected(c.submit(c.consentPage(callback).is(200), "username", ada.name, "password", password)).Get("code")
+	replies := make([]reply, len(c.cluster.servers))
+	var racers sync.WaitGroup
+	for i, server := range c.cluster.servers {
+		racers.Go(func() {
+			replies[i] = c.send(server.URL+"/oauth/token", "grant_type", "authorization_code", "code", code, "redirect_uri", callback, "code_verifier", verifier)
+		})
+	}
+	racers.Wait()
+	slices.SortFunc(replies, func(a, b reply) int { return a.status - b.status })
+	for _, r := range replies[1:] {
+		r.is(400).has("error", "invalid_grant")
+	}
+	owl := c.holding(replies[0].has("scope", "read write:statuses", "token_type", "Bearer"))
+	owl.get("/oauth/userinfo").has("preferred_username", ada.name)
+	owl.get("/api/v1/apps/verify_credentials").has("name", "<b>Owl</b>", "client_secret", nil)
+	ada.await("/v1/sessions", "items.0.app.name", "<b>Owl</b>")
+
+	c.send("/oauth/revoke", "token", owl.token).is(200)
+	for _, server := range c.cluster.servers {
+		owl.try("GET", server.URL+"/oauth/userinfo", nil).is(401)
+		owl.try("GET", server.URL+"/v1/timelines/home", nil).is(401)
+	}
+}
+
+func TestTheConsentPageIsSafe(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	page := c.consentPage(callback).is(200)
+	if strings.Contains(string(page.body), "<b>") || !strings.Contains(page.header.Get("Content-Security-Policy"), "frame-ancestors 'none'") {
+		t.Errorf("the page has the headers %v:\n%s", page.header, page.body)
+	}
+	c.consentPage(callback + "x").is(400)
+	c.submit(page, "username", ada.name, "password", password, "redirect_uri", "https://other.example/").is(400)
+	c.submit(page, "username", ada.name, "password", "wrong").is(401)
+	for _, header := range [][]string{{"Origin", "https://other.example"}, {"Sec-Fetch-Site", "cross-site"}} {
+		c.try("POST", "/oauth/authorize", filledIn(page, "username", ada.name, "password", password), header...).is(403)
+	}
+	if denied := redirected(c.submit(page, "username", ada.name, "password", password, "deny", "1")); denied.Get("error") != "access_denied" || denied.Has("code") {
+		t.Errorf("a denial sends %v", denied)
+	}
+}
+
+func TestTheConsentPageAsksForTheSecondFactor(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	secret := ada.try("POST", "/v1/users/me/two-factor", object{"password": password}).at("secret")
+	recovery := ada.do("PUT", "/v1/users/me/two-factor", object{"code": must(totp.GenerateCode(secret, time.Now()))}).at("recovery_codes.0")
+	c.send("/oauth/token", "grant_type", "password", "username", ada.name, "password", password).is(400).has("error", "invalid_grant")
+	page := c.submit(c.consentPage(oauth.OutOfBand), "username", ada.name, "password", password).is(200)
+	if strings.Contains(string(page.body), password) {
+		t.Error("the page has the password")
+	}
+	page = c.submit(c.submit(page, "code", "wrong").is(401), "code", recovery).is(200)
+	code := regexp.MustCompile(`<code[^>]*>(.*)</code>`).FindSubmatch(page.body)[1]
+	c.send("/oauth/token", "grant_type", "authorization_code", "code", string(code), "redirect_uri", oauth.OutOfBand, "code_verifier", verifier).is(200)
+}
+
+func TestAnAppsOwnTokenSignsUpAndIsOfNoAccount(t *testing.T) {
+	t.Parallel()
+	c := registerClient(t)
+	grant := url.Values{"grant_type": {"client_credentials"}, "scope": {"read write"}}
+	basic := func(secret string) string {
+		return "Basic " + base64.StdEncoding.EncodeToString([]byte(c.clientID+":"+secret))
+	}
+	c.try("POST", "/oauth/token", grant, "Authorization", basic("wrong")).is(401).has("error", "invalid_client")
+	c.send("/oauth/token", "grant_type", "refresh_token").is(400).has("error", "unsupported_grant_type")
+	own := c.holding(c.try("POST", "/oauth/token", grant, "Authorization", basic(c.secret)))
+	own.get("/api/v1/timelines/public")
+	own.try("GET", "/api/v1/timelines/home", nil).is(401)
+	own.try("GET", "/v1/timelines/home", nil).is(401)
+
+	name := fmt.Sprint("cleo_", c.cluster.names.Add(1))
+	own.post("/api/v1/accounts", object{"username": name, "email": name + "@example.org", "password": password, "agreement": true, "locale": "en"})
+	eventually(t, "the address is indexed", func() bool {
+		return c.send("/oauth/token", "grant_type", "password", "username", name+"@Example.org", "password", password).status != 400
+	})
+	c.logIn(name+"@example.org", "profile").get("/oauth/userinfo").has("preferred_username", name)
+
+	c.send("/oauth/revoke", "token", own.token).is(200)
+	eventually(t, "the token is refused", func() bool { return own.try("GET", "/api/v1/apps/verify_credentials", nil).status == 401 })
+	c.get("/.well-known/oauth-authorization-server").has("code_challenge_methods_supported.*", "S256")
+}
+
+func TestEveryRouteThatTakesATokenEnforcesAScope(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	lacking := map[social.Scope]*app{}
+	for pattern, need := range mastodon.RouteScopes() {
+		if slices.Contains(routesForAnyScope, pattern) {
+			continue
+		}
+		method, path, _ := strings.Cut(pattern, " ")
+		if !slices.Contains(social.AllScopes(), need) || method != "GET" && need != "profile" && social.Scopes("read admin:read").Include(need) {
+			t.Errorf("%s needs the scope %q", pattern, need)
+			continue
+		}
+		if lacking[need] == nil {
+			var others string
+			for _, scope := range social.AllScopes() {
+				if !social.Scopes(scope).Include(need) {
+					others += " " + string(scope)
+				}
+			}
+			lacking[need] = c.logIn(ada.name, others)
+		}
+		if got := lacking[need].try(method, regexp.MustCompile(`\{.*?\}`).ReplaceAllString(path, ada.id), nil); got.status != 403 {
+			t.Errorf("%s with every scope but %s: %d %s", pattern, need, got.status, got.body)
+		}
+	}
+	lacking["read:notifications"].try("GET", "/v1/stream?channels=home,notifications", nil).is(403)
+	lacking["read:statuses"].try("GET", "/v1/stream?channels=home", nil).is(403)
+}
+
+// routesForAnyScope take a token, and tell nothing of its account or check the scope themselves.
+var routesForAnyScope = []string{"GET /api/v1/apps/verify_credentials"}
