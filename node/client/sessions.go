@@ -13,7 +13,7 @@ const Me = "me"
 
 // Login is the body of POST /v1/sessions.
 type Login struct {
-	Username string `json:"username" minLength:"1" maxLength:"64"`
+	Username string `json:"username" minLength:"1" maxLength:"254" doc:"The username, or the email address of the account."`
 	Password string `json:"password" minLength:"1" maxLength:"256"`
 	Device   string `json:"device,omitempty" maxLength:"64" doc:"A name for this log-in in the list of them. By default it is taken from the User-Agent."`
 	Code     string `json:"code,omitempty" maxLength:"64" doc:"With two-factor log-in: what the authenticator shows, or a recovery code."`
