@@ -67,13 +67,13 @@ func TestASuspensionClosesTheReportsOnTheAccountAndNotThoseOnItsPosts(t *testing
 }
 
 func TestTheNoticeOfARemovalQuotesThePost(t *testing.T) {
-	for posted, want := range map[string]string{"buy\ngrapes": "buy grapes", strings.Repeat("é", 200): strings.Repeat("é", 140) + "…"} {
-		inWorld(t, func(w *world) {
+	inWorld(t, func(w *world) {
+		for posted, want := range map[string]string{"buy\ngrapes": "buy grapes", strings.Repeat("é", 200): strings.Repeat("é", 140) + "…"} {
 			a := sure(w.act(w.mia, social.NewAction{Action: social.ActRemove, Post: w.post(w.bob, posted)}))
 			rows := sure(w.Rows.GetMany(w.ctx, []store.Key{schema.Notice(w.bob.User, a.ID)}))
 			w.shows(want, sure(schema.DecodeNotice(a.ID, rows[0])).Excerpt)
-		})
-	}
+		}
+	})
 }
 
 func TestAnActionItsLogEntryAndItsNoticeAreWrittenTogetherOrNotAtAll(t *testing.T) {
