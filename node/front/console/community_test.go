@@ -50,6 +50,13 @@ func (p *tab) redrawn(selector string) {
 	p.until(fmt.Sprintf(`Boolean(document.querySelector(%q)) || (document.querySelector('main[aria-busy]') || dispatchEvent(new Event('again')), false)`, selector))
 }
 
+// redraw draws the view again, as many actions do, and waits until that is done.
+func (p *tab) redraw() {
+	p.t.Helper()
+	p.run(`window.drawn = false; addEventListener('shown', () => { window.drawn = true }, { once: true }); dispatchEvent(new Event('again'))`)
+	p.until(`window.drawn`)
+}
+
 // moderating has a cluster of its own, since it changes who may sign up.
 func moderating(t *testing.T, s *stage) {
 	s = &stage{s.browser, newVillage(t, 1)}
@@ -60,15 +67,16 @@ func moderating(t *testing.T, s *stage) {
 	bob.shows("#say", "moderators")
 
 	mia := s.page(s.admin(t, "mia"), "#/moderation")
-	mia.shows("#nav", "Moderation")
+	mia.shows(`#nav [href="#/moderation"] .badge`, "1")
 	mia.shows(".item blockquote", "buy <b>grapes</b>")
 	mia.accessible("reports")
 	mia.shot("reports", 1440, 900)
-	mia.press("Remove the post")
+	mia.press("Remove post")
 	mia.send("dialog", "reason", "No ads")
-	mia.shows("main", "Nothing waits")
+	mia.shows("main", "No open reports")
 	author := s.page(ada, "#/home")
 	author.shows(".told", "No ads")
+	author.shows(".told blockquote", "buy <b>grapes</b>")
 	author.run(pastes)
 	author.visible(".tray li img")
 	author.send(".composer", "text", "my stall")
@@ -82,30 +90,36 @@ func moderating(t *testing.T, s *stage) {
 	mia.goTo("#/moderation/open")
 	mia.press("Suspend")
 	mia.send("dialog", "reason", "Ads again")
-	mia.shows("main", "Nothing waits")
+	mia.shows("main", "No open reports")
 	outside := open(s.browser, t, s.v.urls[0])
 	outside.send("#login", "username", "ada", "password", "a long password")
 	outside.shows("#login .wrong", "Ads again")
-	outside.press("Answer the moderators")
+	outside.press("Appeal this decision")
 	outside.send("dialog", "text", "I will stop")
-	outside.shows("#say", "will read it")
+	outside.shows("#say", "Appeal sent")
 	mia.goTo("#/moderation/log")
-	mia.shows("main .item", "@mia: suspend @ada")
+	mia.shows("main .item", "@mia suspended @ada")
 	mia.goTo("#/moderation/open")
 	mia.shows("main .item", "I will stop")
 	mia.goTo("#/moderation/user/@ada") // suspended
 	mia.shows("main .item blockquote", "my stall")
-	mia.press("Show file 1")
 	mia.until(`document.querySelector('img.evidence')?.naturalWidth > 0`)
 
 	mia.goTo("#/moderation/joining")
 	mia.send("#invite")
 	link := mia.read("main .item code")
 	mia.send("#rules", "sign_up", "approval")
-	mia.shows("#say", "Saved")
+	mia.shows("#say", "Changes saved")
+	mia.goTo("#/moderation/community")
+	mia.send("#details", "name", "The Vineyard", "description", "For <b>growers</b>", "rules", "Be kind\nNo ads", "contact_user", "mia")
+	mia.shows(".brand", "The Vineyard")
 	outside.goTo("#/login")
+	outside.shows(".hero", "The VineyardFor <b>growers</b>")
+	outside.shows("#community-rules li:last-child", "No ads")
 	outside.send("#signup", "reason", "I live here", "username", "eve", "password", "a long password")
-	outside.shows("main", "will look at your sign-up")
+	outside.shows("main", "once a moderator has approved")
+	mia.goTo("#/moderation/open")
+	mia.shows("main .item", "Reason for joining: I live here")
 	outside.quiet()
 	open(s.browser, t, link).signUp("dan", "Dan")
 }
@@ -117,17 +131,20 @@ func recovering(t *testing.T, s *stage) {
 	p.shows("main", "sent to forgets@example.org")
 	p.click("#two-factor")
 	p.send("dialog", "password", "a long password")
-	code, err := totp.GenerateCode(p.read("dialog code"), time.Now())
+	code, err := totp.GenerateCode(p.read("#factor-key"), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 	p.until(`document.querySelector('dialog img').naturalWidth > 0 && document.querySelectorAll('dialog').length === 1`)
 	p.send("dialog", "code", code)
-	recovery := p.read("dialog pre")[:19]
+	recovery := p.read(`dialog[aria-label="Recovery codes"] pre`)[:19]
+	p.run(`navigator.clipboard.writeText = async (text) => { window.copied = text }`)
+	p.press("Copy")
+	p.until(`window.copied === document.querySelector('dialog pre').textContent`)
 
 	admin := s.page(s.admin(t, "helps"), "#/moderation/user/@forgets")
-	admin.press("Reset the password")
-	p = open(s.browser, t, admin.read("main code"))
+	admin.press("Reset password")
+	p = open(s.browser, t, admin.read("main .secret pre"))
 	p.send("#reset", "new_password", "another password")
 	p.send("#login", "username", "forgets", "password", "another password")
 	p.send("#login", "code", recovery)
@@ -144,10 +161,10 @@ func asking(t *testing.T, s *stage) {
 	p.until(`!document.querySelector('.post .text')`)
 	p.click(".post .cover")
 	p.click(`.poll [data-choice="1"]`)
-	p.shows(`.poll [aria-pressed="true"]`, "White100 %")
+	p.shows(`.poll [aria-pressed="true"]`, "White100%")
 	p.press("Bookmark")
-	p.shows(".post .menu", "Remove the bookmark")
-	p.press("Pin to your profile")
+	p.shows(".post .menu", "Remove bookmark")
+	p.press("Pin to profile")
 	p.shows(".post .pill", "Pinned")
 	p.press("Quote")
 	p.send("dialog", "text", "Please vote")
@@ -161,25 +178,58 @@ func asking(t *testing.T, s *stage) {
 	p.shows("#pins", "Wine")
 }
 
+func curating(t *testing.T, s *stage) {
+	reader, writer := s.join(t, "curator"), s.join(t, "stranger")
+	p := s.page(reader, "#/tag/curated")
+	p.press("Follow hashtag")
+	p.shows(".follow-tag", "Unfollow hashtag")
+	p.goTo("#/filters")
+	p.press("Add filter")
+	p.send("dialog", "title", "Spoilers", "keywords", "finale", "expiry", "24")
+	p.shows("main .item", "Expires")
+
+	read := writer.post("seen on the phone #curated")
+	reader.call("PUT", "/v1/markers/home", map[string]string{"last_read_id": read})
+	newest := writer.post("the finale was good #curated")
+	p.goTo("#/home")
+	p.refreshed(`document.querySelector('.post .cover')?.textContent.includes('Filtered: Spoilers') && !document.querySelector('main').textContent.includes('was good')`)
+	p.shows(".post[data-read]", "seen on the phone")
+	p.click(".post .cover")
+	p.shows(".post .text", "was good")
+	p.press("Mute thread")
+	p.shows(".post .menu", "Unmute thread")
+	p.until(fmt.Sprintf(`(fetch('/v1/markers', { headers: { Authorization: 'Bearer %s' } }).then(r => r.json()).then(m => { window.marked = m.home.last_read_id }), window.marked === %q)`, reader.token, newest))
+
+	p.send(".composer", "text", "nur für euch", "visibility", "unlisted", "language", "de")
+	p.shows(".post:has(.text[lang=de]) .pill", "Unlisted")
+
+	for _, id := range []string{newest, read} {
+		reader.call("PUT", "/v1/posts/"+id+"/bookmark", nil)
+	}
+	p.goTo("#/bookmarks")
+	p.shows("h1", "Bookmarks")
+	p.shows(".post:first-child", "seen on the phone") // saved last
+}
+
 func withdrawing(t *testing.T, s *stage) {
 	shy := s.page(s.join(t, "withdrawn"), "#/settings")
 	shy.click("#locked")
-	shy.shows("#say", "Saved")
+	shy.shows("#say", "Changes saved")
 	shy.run(`document.querySelector('#say').textContent = ''`)
 	shy.send("#muted-words", "words", "spoiler")
-	shy.shows("#say", "Saved")
+	shy.shows("#say", "Changes saved")
 	other := s.page(s.join(t, "applies"), "#/user/@withdrawn")
-	other.press("Ask to follow")
-	other.shows("#follow", "Withdraw request")
+	other.press("Request to follow")
+	other.shows("#follow", "Cancel request")
 	shy.goTo("#/followers/@withdrawn")
 	shy.redrawn("#requests")
 	shy.press("Approve")
 	shy.until(`!document.querySelector('#requests')`)
 
 	shy.goTo("#/channel/lobby")
-	shy.press("+ Private")
+	shy.press("New private channel")
 	shy.send("dialog", "title", "Family")
-	shy.press("Add somebody")
+	shy.press("Add member")
 	shy.send("dialog", "user", "@applies")
 	shy.shows("#members", "@applies")
 	shy.send("main form:has(#message)", "message", "Supper at six")

@@ -45,7 +45,7 @@ const visit = `(async () => {
   find('.composer .main').click();
   wrong += await until(() => find('.post .text')?.textContent === 'seen in #firefox');
   for (const [hash, title] of Object.entries({ public: 'Public', 'tag/firefox': '#firefox', me: 'fox', notifications: 'Notifications', messages: 'Messages', 'search?q=seen': 'Search', 'channel/lobby': 'Channel lobby',
-    lists: 'Lists', settings: 'Settings', menu: 'Menu', muted: 'Muted accounts', blocked: 'Blocked accounts', cluster: 'Cluster' })) {
+    lists: 'Lists', settings: 'Settings', menu: 'Menu', muted: 'Muted accounts', blocked: 'Blocked accounts', filters: 'Filters', scheduled: 'Scheduled posts', about: 'Grapevine', cluster: 'Cluster' })) {
     location.hash = '#/' + hash;
     wrong += await until(() => find('main h1')?.textContent === title && !find('main').ariaBusy);
   }

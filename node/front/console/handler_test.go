@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -90,7 +91,35 @@ func TestAllThatIsLoadedIsEmbeddedAndNothingRunsInline(t *testing.T) {
 	if len(seen) < 15 {
 		t.Errorf("only %d files were found", len(seen))
 	}
-	if size > 100_000 {
+	if size > 120_000 {
 		t.Errorf("the page has %d bytes, compressed", size)
+	}
+}
+
+func TestModulesDoNotImportEachOtherInACircle(t *testing.T) {
+	t.Parallel()
+	imports := regexp.MustCompile(`(?:from |import |import\()'\./([^']+)'`)
+	done := map[string]bool{}
+	var visit func(chain ...string)
+	visit = func(chain ...string) {
+		module := chain[len(chain)-1]
+		if slices.Index(chain, module) < len(chain)-1 {
+			t.Fatalf("import cycle: %s", strings.Join(chain, " → "))
+		}
+		if done[module] {
+			return
+		}
+		for _, m := range imports.FindAllStringSubmatch(serve(t, console.Prefix+module).Body.String(), -1) {
+			visit(append(chain, m[1])...)
+		}
+		done[module] = true
+	}
+	visit("main.js")
+	visit("worker.js")
+	all, _ := files() // serve has checked the error
+	for path := range all {
+		if module := strings.TrimPrefix(path, console.Prefix); strings.HasSuffix(module, ".js") && !done[module] {
+			t.Errorf("nothing imports %s", module)
+		}
 	}
 }

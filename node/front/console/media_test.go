@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 )
 
 // pastes draws a picture and pastes it into an element, as a browser does with one that was
@@ -27,19 +28,27 @@ func pasting(t *testing.T, s *stage) {
 	p.visible("#post-text")
 	p.run(pastes)
 	p.visible(".tray li img")
-	p.fill(".tray [aria-label=Description]", "The sea")
-	p.run(`document.querySelector('.tray [aria-label=Description]').dispatchEvent(new Event('change'))`)
+	p.fill(".tray [aria-label='Alt text']", "The sea")
+	p.run(pastes)
+	p.until(`document.querySelectorAll('.tray img').length === 2`)
 	p.click(".composer .main")
 	p.until(`document.querySelector('.post .media img')?.alt === 'The sea' && !document.querySelector('.tray li')`)
 	bob.url = s.v.urls[1]
 	other := s.page(bob, "#/user/@sailor")
 	other.until(`document.querySelector('.post .media img')?.naturalWidth === 800 && document.querySelector('.post .media canvas') !== null`)
 	other.click(".post .picture")
-	other.until(`document.querySelector('dialog img')?.naturalWidth === 900`)
+	other.until(`(img => img?.naturalWidth === 900 && img.alt === 'The sea' && img.width > 0.95 * innerWidth)(document.querySelector('dialog img'))`)
+	other.click("dialog .next")
+	other.shows("dialog h2", "Image 2 of 2")
+	other.do(chromedp.KeyEvent(kb.ArrowLeft))
+	other.shows("dialog h2", "Image 1 of 2")
 	made := ada.call("GET", "/v1/users/@sailor/posts", nil)["items"].([]any)[0].(map[string]any)
 	if shown := made["media"].([]any)[0].(map[string]any); shown["description"] != "The sea" || !strings.HasPrefix(shown["url"].(string), "/v1/media/") {
 		t.Errorf("the post has %v", shown)
 	}
+	ada.post("look at this", "quote", made["id"].(string))
+	p.shows(".quote", "@sailor")
+	p.until(`Boolean(document.querySelector('.quote .face')) && document.querySelector('.quote .thumbnails img').naturalWidth > 0`)
 }
 
 // recorded returns the files of another package's test data, as a browser opens it.
@@ -64,7 +73,7 @@ func choosing(t *testing.T, s *stage) {
 	p.run(`new MutationObserver(() => { window.progressed ||= Boolean(document.querySelector('.tray progress')) }).observe(document.body, { childList: true, subtree: true })`)
 	for i, name := range recorded(t, "media/recordings/testdata/*.*") {
 		p.do(chromedp.SetUploadFiles("#post-files", []string{name}))
-		p.until(`document.querySelector('.tray .dim')?.textContent.includes('/') && !document.querySelector('.tray progress')`)
+		p.until(`/^(Video|Audio)$/.test(document.querySelector('.tray .dim')?.textContent) && !document.querySelector('.tray progress')`)
 		p.click(".composer .main")
 		p.until(fmt.Sprintf(`(all => all.length === %d && all[0].readyState >= 1 && all[0].duration > 0)(document.querySelectorAll('.post video, .post audio'))`, i+1))
 	}
@@ -89,11 +98,14 @@ func dropping(t *testing.T, s *stage) {
 func portraits(t *testing.T, s *stage) {
 	p := s.page(s.join(t, "sitter"), "#/settings")
 	picture := recorded(t, "media/pictures/testdata/turned6.jpg")
+	p.fill("#bio", "not saved yet")
 	for _, place := range []string{"avatar", "header"} {
-		p.visible("#" + place + "-file")
 		p.do(chromedp.SetUploadFiles("#"+place+"-file", picture))
-		p.until(fmt.Sprintf(`document.querySelector('#%s')?.value.startsWith('/v1/media/')`, place))
+		p.until(fmt.Sprintf(`document.querySelector('.sample.%s img')?.naturalWidth === 32`, place))
 	}
+	p.until(`document.querySelector('#bio').value === 'not saved yet' && ![...document.querySelectorAll('main input')].some(n => n.value.includes('/v1/'))`)
+	p.click("[aria-label='Your profile'] .main")
+	p.shows("#say", "Changes saved")
 	p.goTo("#/me")
 	p.until(`[...document.querySelectorAll('main img')].filter(m => m.naturalWidth === 32).length >= 2`)
 }

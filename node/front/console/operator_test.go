@@ -68,9 +68,9 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	p.shows(".wrong", "not the operator token")
 	p.fill("#operator-token", config.Secret{1}.OperatorToken())
 	p.click("form .main")
-	p.shows("#verdict", "All is well")
+	p.shows("#verdict", "Healthy")
 	p.shows(".tile", "3 of 3")
-	p.shows("#copies", "All 8 partitions have 3 whole copies.")
+	p.shows("#copies", "All 8 partitions have 3 up-to-date replicas.")
 	p.until(`document.querySelectorAll('#copies .cells .whole').length === 8`)
 	p.shows("#events li", "node-c joined")
 
@@ -92,20 +92,20 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 
 	// Another tab needs no token of its own.
 	other := p.another(v.urls[0] + "/#/cluster/partitions")
-	other.shows("h2", "All owners that answer are equal")
+	other.shows("h2", "All reachable replicas are in sync")
 	other.until(`document.querySelectorAll('tbody tr').length === 0`)
 	other.click("#all")
 	other.until(`document.querySelectorAll('tbody tr').length === 8`)
 	other.click("#sum-up")
-	other.shows("h2", "row by row")
+	other.shows("h2", "all rows compared")
 	other.quiet()
 
 	v.crash(2)
-	p.shows("#verdict", "Not well")
+	p.shows("#verdict", "Unhealthy")
 	p.shows("#problems", "node node-c is down")
-	p.shows("#problems", "To do:")
-	p.shows("#machines tr", "no answer")
-	p.shows("#copies", "8 partitions with fewer copies than there should be")
+	p.shows("#problems", "How to fix:")
+	p.shows("#machines tr", "unreachable")
+	p.shows("#copies", "8 under-replicated partitions")
 	p.shows("#events li", "node-c stopped answering")
 	p.shows(".chart .now", "node-c –") // and not the last figure that it had
 	p.quiet()
@@ -113,8 +113,8 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	p.do(chromedp.Reload())
 	p.until(earlier("node-c 42")) // as the others remember
 	p.goTo("#/cluster/nodes")
-	p.shows("th", "Head-room")
-	p.shows("tbody tr", "no answer")
+	p.shows("th", "Headroom")
+	p.shows("tbody tr", "unreachable")
 	// The refresh every two seconds keeps the focus.
 	p.run(`window.asked = () => performance.getEntriesByType('resource').filter((r) => r.name.includes('overview')).length`)
 	p.run(`window.table = document.querySelector('.scroll'); table.focus(); window.before = asked()`)
@@ -137,7 +137,7 @@ func TestANodeHasAPageAndAnExplorerKnowsWhatItHolds(t *testing.T) {
 	p.shows(".chart .now", "node-b")
 	p.until(`!document.querySelector('.chart .now').textContent.includes('node-a')`)
 	p.goTo("#/cluster/node/nobody")
-	p.shows("#operator", "No node of this cluster has this id")
+	p.shows("#operator", "No node has this ID")
 	p.goTo("#/cluster/community")
 	p.shows("#community .now", "active")
 	p.shows("#community th", "Signed up")
@@ -153,7 +153,7 @@ func TestOfTwoNodesNobodyKnowsWhichIsCutOff(t *testing.T) {
 	v := newVillage(t, 2)
 	browser := chromium(t)
 	pages := []*tab{operate(browser, t, v.urls[0], "#/cluster"), operate(browser, t, v.urls[1], "#/cluster")}
-	pages[0].shows("#verdict", "All is well")
+	pages[0].shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b"})
 	for _, p := range pages {
 		p.shows("#problems h2", "nobody can know which")
@@ -166,13 +166,13 @@ func TestANodeThatIsCutOffSuspectsItself(t *testing.T) {
 	t.Parallel()
 	v := newVillage(t, 3)
 	p := operate(chromium(t), t, v.urls[0], "#/cluster")
-	p.shows("#verdict", "All is well")
+	p.shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b", "node-c"})
 	p.shows("#problems h2", "node node-a, which was asked, reaches only 1 of 3 nodes")
 	p.until(`document.querySelectorAll('#problems article').length <= 2 && !document.querySelector('#problems h2').textContent.includes('is down or cut off')`)
 	p.shows("#events li", "node-a reaches only 1 of 3 nodes")
 	v.net.Heal()
-	p.shows("#verdict", "All is well")
+	p.shows("#verdict", "Healthy")
 	p.quiet()
 }
 
@@ -199,7 +199,7 @@ func TestWhereOperatorsAreNotAnsweredThePageLeavesThemOut(t *testing.T) {
 	p.until(`document.querySelector('#nav a') && !document.querySelector('[href="#/cluster"]')`)
 	p.until(`document.querySelector('#lost').hidden && !document.querySelector('#node').textContent`)
 	p.goTo("#/cluster")
-	p.shows("#main", "only at the address of its --admin")
+	p.shows("#main", "--admin address")
 	p.quiet()
 	if n := refused.Load(); n > 0 {
 		t.Errorf("the page asked %d times for what is served elsewhere", n)
@@ -212,11 +212,11 @@ func TestNothingStaysGreenWhenTheNodeOfThePageDies(t *testing.T) {
 	server := httptest.NewServer(v.nodes[0].Handler())
 	address := server.Listener.Addr().String()
 	p := operate(chromium(t), t, server.URL, "#/cluster")
-	p.shows("#verdict", "All is well")
+	p.shows("#verdict", "Healthy")
 	server.CloseClientConnections()
 	server.Close()
-	p.shows("#verdict", "Not known: no answer")
-	p.shows("#lost-node", "node-a, which serves this page, does not answer.")
+	p.shows("#verdict", "Unknown: no response")
+	p.shows("#lost-node", "node-a, which serves this page, is not responding.")
 	p.until(`document.querySelector('#lost-node a').href === 'http://node-b:7400/#/cluster'`)
 	p.until(`document.querySelector('#operator').matches('.old') && !document.querySelector('#verdict.ok')`)
 	p.goTo("#/public")
@@ -230,6 +230,6 @@ func TestNothingStaysGreenWhenTheNodeOfThePageDies(t *testing.T) {
 	back := &http.Server{Handler: v.nodes[0].Handler(), ReadHeaderTimeout: patience}
 	t.Cleanup(func() { _ = back.Close() })
 	go func() { _ = back.Serve(listener) }()
-	p.shows("#verdict", "All is well")
+	p.shows("#verdict", "Healthy")
 	p.until(`!document.querySelector('#operator').matches('.old') && !document.querySelector('#lost-node').textContent`)
 }

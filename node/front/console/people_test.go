@@ -30,11 +30,12 @@ func TestPeople(t *testing.T) {
 	s := &stage{chromium(t), newVillage(t, 2)}
 	for name, test := range map[string]func(*testing.T, *stage){
 		"a newcomer signs up, posts, and is heard on another node":      newcomer,
-		"a reply has the audience of what it answers":                   audience,
+		"a reply has the visibility of its parent":                      audience,
 		"a report leads to a removal, a suspension and an appeal":       moderating,
 		"a lost password is set anew, behind a second factor":           recovering,
 		"a poll behind a warning is answered, kept, pinned and quoted":  asking,
 		"followers are approved, and a channel is private":              withdrawing,
+		"hashtags, filters, markers and muted threads shape a timeline": curating,
 		"a login lasts in other tabs":                                   login,
 		"seven tabs share one stream":                                   sevenTabs,
 		"a thread opens at the chosen post and takes new replies":       threads,
@@ -44,7 +45,7 @@ func TestPeople(t *testing.T) {
 		"what changed elsewhere is seen":                                changes,
 		"a repost is taken back, not deleted":                           reposts,
 		"an author edits a post, and deletes it":                        editing,
-		"a draft outlives a reload":                                     drafts,
+		"what was typed is not discarded":                               drafts,
 		"what is written while a post is on its way stays":              meanwhile,
 		"a post that came before the stream began is not missed":        early,
 		"what is written while a message is on its way stays":           chatting,
@@ -67,7 +68,7 @@ func TestPeople(t *testing.T) {
 		"pictures from other websites need consent":                     pictures,
 		"a refused value is explained at its field":                     refusals,
 		"settings change the password, export and delete the account":   settings,
-		"a job that failed for good is sent again":                      jobs,
+		"a dead job is retried":                                         jobs,
 		"keys do what the mouse does":                                   keys,
 		"everything is on the first screen of a phone":                  phone,
 		"posts read in their own direction, and long ones are short":    directions,
@@ -276,8 +277,12 @@ func deepLink(t *testing.T, s *stage) {
 }
 
 func visitors(t *testing.T, s *stage) {
-	s.join(t, "visited").post("for all #visited")
-	p := open(s.browser, t, s.v.urls[0]+"/#/tag/visited")
+	id := s.join(t, "visited").post("for all #visited")
+	p := open(s.browser, t, s.v.urls[1]+"/@visited/"+id)
+	p.shows(".post.focus", "for all")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/@visited"))
+	p.shows(".profile h1", "VISITED")
+	p.do(chromedp.Navigate(s.v.urls[0] + "/tags/visited"))
 	p.do(chromedp.KeyEvent(kb.Tab))
 	p.until(`document.activeElement.className === 'skip'`)
 	p.do(chromedp.KeyEvent(kb.Enter))
@@ -373,12 +378,17 @@ func early(t *testing.T, s *stage) {
 func messages(t *testing.T, s *stage) {
 	a, b, c := s.join(t, "writes"), s.join(t, "answers"), s.join(t, "suspect")
 	a.post("are you there, @answers?", "visibility", "direct")
+	const badge = `document.querySelector('#nav [href="#/messages"] .badge')`
 	p := s.page(b, "#/messages")
-	p.refreshed(`document.querySelector('li.unread')?.textContent.includes('are you there')`)
-	p.click("li a.person")
+	p.refreshed(`document.querySelector('li.unread')?.textContent.includes('are you there') && ` + badge + `.textContent === '1'`)
+	p.goTo("#/notifications")
+	p.shows("#notifications li", "WRITES sent you a direct message")
+	p.click(`#notifications [href^="#/messages/"]`)
 	p.shows("h1", "WRITES")
 	p.shows(".said .text", "are you there")
+	p.until(badge + `.hidden`)
 	p.fill("#message", "I am")
+	p.redraw()
 	p.click("[aria-label='Write a message'] .main")
 	p.shows(".mine .text", "I am")
 	q := s.page(a, "#/messages")
@@ -446,17 +456,41 @@ func editing(t *testing.T, s *stage) {
 	p.run(`window.confirm = () => true; document.querySelector('[data-act=remove]').click()`)
 	p.shows(".empty", "No posts yet") // back in the profile
 	p.until(`!document.querySelector('.post')`)
-	reader.refreshed(`document.querySelector('.feed .empty')?.textContent === 'This post is gone.'`)
+	reader.refreshed(`document.querySelector('.feed .empty')?.textContent === 'This post is no longer available.'`)
 }
 
 func drafts(t *testing.T, s *stage) {
 	p := s.page(s.join(t, "drafts"), "#/home")
 	p.fill("#post-text", "half a thou")
-	p.run(`document.querySelector('#post-visibility').value = 'followers'; document.querySelector('#post-visibility').dispatchEvent(new Event('input', { bubbles: true })); location.reload()`)
+	p.fill("#post-visibility", "followers")
+	p.run(`location.reload()`)
 	p.until(`document.querySelector('#post-text')?.value === 'half a thou' && document.querySelector('#post-visibility').value === 'followers'`)
+
+	// The dialog continues the draft, and hands it back.
+	p.click("#nav .new")
+	p.fill("#new-text", "half a thought")
+	p.click("dialog [aria-label=Close]")
+	p.until(`document.querySelector('#post-text').value === 'half a thought'`)
+
+	// Other forms keep their input too, except for passwords.
+	p.goTo("#/settings")
+	p.fill("#bio", "not saved yet")
+	p.fill("#old-password", "a secret")
+	p.click("#email")
+	p.fill("dialog [name=email]", "drafts@example")
+	p.redraw()
+	p.shows(".unsaved:not([hidden])", "Unsaved changes")
+	p.click("#email")
+	p.until(`document.querySelector('#bio').value === 'not saved yet' && document.querySelector('dialog [name=email]').value === 'drafts@example' && !JSON.stringify(sessionStorage).includes('a secret')`)
+
+	// Drafts outlive a session that ends, but not logging out.
+	p.run(`localStorage.setItem('token', 'expired')`)
+	p.goTo("#/home")
+	p.send("#login", "username", "drafts", "password", "a long password")
+	p.until(`document.querySelector('#post-text')?.value === 'half a thought'`)
 	p.click("#account button")
 	p.visible("#login")
-	p.until(`!Object.keys(localStorage).some(name => name.startsWith('draft'))`)
+	p.until(`![localStorage, sessionStorage].flatMap(Object.keys).some(name => name.startsWith('draft'))`)
 }
 
 // holdReply keeps the reply to the next POST from the page, until it calls window.answer.
@@ -519,8 +553,9 @@ func scheduling(t *testing.T, s *stage) {
 	p.until(`document.querySelector('#post-text').value === ''`)
 	p.click(".composer details a")
 	p.shows(".item p", "see you next week")
-	p.click(".item button") // do it now
-	p.refreshed(`document.querySelector('.foot').textContent.includes('There are none')`)
+	p.until(`new Date(document.querySelector('.item time').dateTime) > Date.now() + 6 * 864e5 && !/attempt|payload/i.test(document.querySelector('main').textContent)`)
+	p.press("Publish now")
+	p.refreshed(`document.querySelector('.foot').textContent.includes('No scheduled posts')`)
 	p.goTo("#/home")
 	p.shows(".post .text", "see you next week")
 }
@@ -565,7 +600,7 @@ func markup(t *testing.T, s *stage) {
 	p.post(evil)
 	p.goTo("#/channel/lobby")
 	p.fill("#message", evil)
-	p.click("[aria-label='Say something'] .main")
+	p.click("[aria-label='Write a message'] .main")
 	p.shows(".message .text", evil)
 	p.goTo("#/search?q=%3Cimg%20src%3Dx&type=users")
 	p.until(`document.querySelector('#q')?.value === '<img src=x'`)
@@ -604,7 +639,7 @@ func friends(t *testing.T, s *stage) {
 	a, b := s.join(t, "asked"), s.join(t, "asker")
 	b.call("POST", "/v1/users/"+b.id+"/friends", map[string]string{"friend": a.id})
 	p := s.page(a, "#/notifications")
-	p.shows("#notifications li", "asks to be friends")
+	p.shows("#notifications li", "sent you a friend request")
 	p.click("#notifications .answers .main")
 	p.until(`!document.querySelector('.answers')`)
 	if r := a.call("GET", "/v1/users/"+a.id+"/relations/"+b.id, nil); r["friends"] != true {
@@ -615,9 +650,14 @@ func friends(t *testing.T, s *stage) {
 func reading(t *testing.T, s *stage) {
 	a, b := s.join(t, "notified"), s.join(t, "notifier")
 	b.post("hello @notified")
+	b.post("well said", "quote", a.post("quotable"))
+	b.follow(a)
+	s.join(t, "notifier2").follow(a)
 	p := s.page(a, "#/home")
-	p.shows("#nav .badge", "1")
+	p.shows("#nav .badge", "4")
 	p.goTo("#/notifications")
+	p.shows("#notifications li", "NOTIFIER quoted your post")
+	p.until(`/NOTIFIER2? and NOTIFIER2? followed you/.test(document.querySelector('#notifications').textContent)`)
 	p.shows("#notifications .unread", "mentioned you") // still marked
 	p.until(`document.querySelector('#nav .badge').hidden && !document.title.includes('(')`)
 }
@@ -688,14 +728,14 @@ func settings(t *testing.T, s *stage) {
 	p.goTo("#/settings")
 	p.fill("#old-password", "a long password")
 	p.fill("#new-password", "a longer password")
-	p.click("[aria-label='Change the password'] .main")
-	p.shows("#say", "Changed")
+	p.click("[aria-label='Change password'] .main")
+	p.shows("#say", "Password changed")
 	p.run(`URL.createObjectURL = (file) => { file.text().then(text => { window.exported = text }); return '#/settings' }`)
 	p.click("#export")
 	p.until(`window.exported?.includes('"type":"end"')`)
-	p.click("details summary")
+	p.click("#removal summary")
 	p.fill("#confirm", "leaver")
-	p.click("[aria-label='Delete the account'] button")
+	p.click("[aria-label='Delete account'] button")
 	p.visible("#login")
 	p.fill("#login-name", "leaver")
 	p.fill("#login-word", "a longer password")
@@ -713,24 +753,24 @@ func jobs(t *testing.T, s *stage) {
 	p.click("a[href='#/jobs']")
 	p.click("#queues a[href$='/dead']")
 	p.shows(".item .wrong", "the picture <b>is broken")
-	p.click(".item button") // do it again
-	p.shows(".foot", "There are none")
+	p.click(".item button") // Retry
+	p.shows(".foot", "No jobs")
 	p.click(".tabs a[href$='/waiting']")
 	p.shows(".item code", id)
 	p.run(`document.querySelector('.item').id = 'before'`)
-	p.click(".item button") // do it now: it waits until a worker comes
+	p.click(".item button") // Run now: it stays until a worker leases it
 	p.visible(".item:not(#before)")
 	p.click("#pause")
 	p.shows(".title .pill", "Paused")
 	p.click("#pause")
 	p.shows("#pause", "Pause")
 	leased = a.call("POST", "/v1/queues/thumbnails/lease", map[string]int{"wait": 5})["items"].([]any)[0].(map[string]any)
-	p.refreshed(`document.querySelector('.foot').textContent.includes('There are none')`)
+	p.refreshed(`document.querySelector('.foot').textContent.includes('No jobs')`)
 	a.call("POST", "/v1/jobs/"+id+"/fail", map[string]any{"lease": leased["lease"], "error": "still broken"})
 	p.click(".tabs a[href$='/dead']")
 	p.shows(".failures", "2 failed attempts")
 	p.click("#retry-dead")
-	p.shows("#say", "1 job will be done again")
+	p.shows("#say", "1 job will be retried")
 	p.click(".tabs a[href$='/tokens']")
 	p.click("#new-token")
 	p.fill("dialog input", "<b>render farm")
@@ -739,7 +779,7 @@ func jobs(t *testing.T, s *stage) {
 	p.click("dialog [aria-label=Close]")
 	p.shows(".item", "<b>render farm")
 	p.click(".item button")
-	p.shows(".empty", "There are none")
+	p.shows(".empty", "No worker tokens")
 }
 
 func keys(t *testing.T, s *stage) {
@@ -784,12 +824,27 @@ func keys(t *testing.T, s *stage) {
 }
 
 func phone(t *testing.T, s *stage) {
-	p := s.page(s.join(t, "walker"), "#/home")
+	a := s.join(t, "walker")
+	a.post(strings.Repeat("a long post\n", 12))
+	a.post(strings.Repeat("another one\n", 12))
+	p := s.page(a, "#/home")
 	p.do(chromedp.EmulateViewport(390, 844))
+	p.until(`document.querySelectorAll('.post').length === 2`)
+	p.run(`scrollTo(0, document.body.scrollHeight)`)
+	p.click(".post:last-child .menu summary")
+	p.until(`(box => box.height > 100 && box.top >= 0 && box.left >= 0 && box.right <= innerWidth && box.bottom <= document.querySelector('header').getBoundingClientRect().top)(document.querySelector('.menu[open] > div').getBoundingClientRect())`)
 	onScreen := `[...document.querySelectorAll('#nav a, main a, main button')].filter(n => { const box = n.getBoundingClientRect(); return box.width > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth }).map(n => n.textContent)`
 	p.until(`['Home', 'Search', 'Notifications', 'Menu'].every(name => ` + onScreen + `.some(text => text.startsWith(name)))`)
 	p.goTo("#/menu")
-	p.until(`['Channels', 'Lists', 'Profile', 'Settings', 'Cluster', 'Log out'].every(name => ` + onScreen + `.includes(name))`)
+	p.until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Log out'].every(name => ` + onScreen + `.includes(name))`)
+
+	// The cluster stays out of sight until a member asks for it.
+	p.until(`!/Cluster|node-/.test(document.body.textContent)`)
+	p.goTo("#/about")
+	p.click("#server summary")
+	p.click("#server-details")
+	p.shows("#nav", "Cluster")
+	p.shows("#node", "node-a")
 }
 
 func directions(t *testing.T, s *stage) {
@@ -813,7 +868,7 @@ func outage(t *testing.T, s *stage) {
 	p.refreshed(`!document.querySelector('#lost').hidden`)
 	a.post("made meanwhile")
 	s.join(t, "meanwhile").follow(a)
-	p.shows("#say", "New notification from MEANWHILE")
+	p.shows("#say", "MEANWHILE followed you")
 	p.run(`window.fetch = really`)
 	p.refreshed(`document.querySelector('#lost').hidden && document.querySelector('.post .text')?.textContent === 'made meanwhile'`)
 	p.refreshed(`document.querySelector('#nav .badge').textContent === '1'`)

@@ -1,12 +1,14 @@
-// The node's HTTP API, and who is logged in. The session token of each reply goes back with the
-// next request, so that own writes are seen.
+// The HTTP API and the current login. Each response's Grapevine-Session header is sent with the next
+// request, so that users read their own writes.
+
+import { claimDrafts, clearDrafts } from './drafts.js';
 
 const kept = (name, store) => ({
   get: () => store.getItem(name) ?? '',
   set: (value) => (value ? store.setItem(name, value) : store.removeItem(name)),
 });
 
-// isApart tells that this address does not answer operators.
+// isApart is true if the operator API is served on a separate address.
 export const isApart = 'apart' in document.documentElement.dataset;
 
 // A login is kept in the browser, for all its tabs.
@@ -15,8 +17,8 @@ const seen = kept('seen', localStorage);
 const me = kept('me', localStorage);
 addEventListener('storage', ({ key }) => { if (key === 'me' || key === null) dispatchEvent(new Event('account')); });
 
-// The operator token is the key to the cluster, so it is never stored beyond its tab. Open tabs
-// tell it to new ones.
+// The operator token controls the cluster, so it is stored only for the life of a tab. Open tabs
+// pass it to new ones.
 const operators = kept('operator-token', sessionStorage);
 const tabs = new BroadcastChannel('operator-token');
 tabs.onmessage = ({ data }) => {
@@ -37,16 +39,25 @@ export const operatorToken = {
 
 export const viewer = () => (me.get() ? JSON.parse(me.get()) : null);
 
-// plain rewords what the node says of a value that does not fit its schema.
+// postingDefaults caches the visibility, language and sensitivity that new posts start with.
+export const postingDefaults = {
+  get: () => JSON.parse(localStorage.getItem('posting')) ?? { visibility: 'public', language: '', sensitive: false },
+  set(value) {
+    localStorage.setItem('posting', JSON.stringify(value));
+    dispatchEvent(new Event('defaults'));
+  },
+};
+
+// plain rewords schema validation errors.
 function plain(text) {
   const [, sign, n] = text.match(/^expected length ([<>])= (\d+)$/) ?? [];
-  if (sign === '>') return n === '1' ? 'This is needed' : `At least ${n} characters are needed`;
-  return sign === '<' ? `At most ${n} characters fit` : text.replace(/^expected string to be /, 'This must be ');
+  if (sign === '>') return n === '1' ? 'This field is required' : `Enter at least ${n} characters`;
+  return sign === '<' ? `Enter at most ${n} characters` : text.replace(/^expected string to be /, 'This must be ');
 }
 
 export class Problem extends Error {
   constructor(status, problem) {
-    const text = plain(problem.detail || problem.title || `the node answered ${status}`);
+    const text = plain(problem.detail || problem.title || `The server returned status ${status}`);
     super(problem.field ? `${problem.field}: ${text}` : text);
     this.text = text;
     this.status = status;
@@ -73,9 +84,9 @@ export async function send(method, path, { operator = false, anonymous = false, 
   try {
     response = await fetch(path, { method, headers: h, body });
   } catch {
-    throw new Problem(0, { detail: 'The node cannot be reached. See that it runs, or open the console of another node.' });
+    throw new Problem(0, { detail: 'Cannot reach the server. Check your connection and try again.' });
   }
-  // A read that began before a write must not take back what the write's reply said.
+  // A read that started before a write must not overwrite the write's newer position.
   const session = response.headers.get('Grapevine-Session');
   if (session && !operator && token.get() && (method !== 'GET' || seen.get() === before)) seen.set(session);
   if (response.ok) return response;
@@ -90,7 +101,7 @@ export async function call(method, path, body, options) {
   return text ? JSON.parse(text) : undefined;
 }
 
-// upload sends a file, and tells progress from 0 to 1. Fetch cannot.
+// upload sends a file and reports progress from 0 to 1, which fetch cannot do.
 export function upload(path, file, progress, method = 'POST') {
   return new Promise((done, failed) => {
     const x = new XMLHttpRequest();
@@ -119,23 +130,26 @@ export const part = encodeURIComponent;
 function begin(session, user) {
   token.set(session.token);
   seen.set('');
+  claimDrafts(user.id);
   remember(user);
 }
 
-// remember keeps what is shown of the account that is logged in.
+// remember stores the profile of the logged-in account.
 export function remember(user) {
   me.set(JSON.stringify(user));
   learn(user);
   dispatchEvent(new Event('account'));
 }
 
+// end forgets the login. Drafts remain, so that an expired session does not lose them.
 function end() {
-  for (const name of Object.keys(localStorage)) if (name.startsWith('draft ')) localStorage.removeItem(name);
+  if (viewer()) claimDrafts(viewer().id);
   for (const each of [token, seen, me]) each.set('');
+  localStorage.removeItem('posting');
   dispatchEvent(new Event('account'));
 }
 
-// signUp returns whether the account can be used: else it waits for approval.
+// signUp returns false if the new account is awaiting approval.
 export async function signUp(form) {
   const { session, ...user } = await call('POST', '/v1/users', form, { anonymous: true });
   if (!user.standing) begin(session, user);
@@ -152,10 +166,11 @@ export async function logOut(everywhere) {
     await call('DELETE', everywhere ? '/v1/sessions' : '/v1/sessions/current');
   } finally {
     if (token.get()) end();
+    clearDrafts();
   }
 }
 
-const users = new Map(); // by id, those that were learned last at the end
+const users = new Map(); // by id, most recently seen last
 const maxUsers = 2000;
 const maxLookup = 100;
 
@@ -172,12 +187,12 @@ export async function meet(ids) {
     const asked = missing.slice(i, i + maxLookup);
     try {
       const { items } = await get(`/v1/users?ids=${asked}`);
-      asked.forEach((id) => learn({ id, username: 'deleted', display_name: 'A deleted account' }));
+      asked.forEach((id) => learn({ id, username: 'deleted', display_name: 'Deleted account' }));
       items.forEach(learn);
     } catch {
-      return; // whoIs has a name for them until the next look
+      return; // whoIs returns a placeholder until the next attempt
     }
   }
 }
 
-export const whoIs = (id) => users.get(id) ?? { id, username: '', display_name: 'Not known now' };
+export const whoIs = (id) => users.get(id) ?? { id, username: '', display_name: 'Unknown account' };

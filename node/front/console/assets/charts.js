@@ -1,7 +1,7 @@
-// Charts of what the nodes remember of their load.
+// Charts of the nodes' load history.
 
 import uPlot from './uplot.js';
-import { bytes, el, empty, number } from './dom.js';
+import { bytes, el, number } from './dom.js';
 import { asOperator } from './api.js';
 import { byName, called, isUp } from './copies.js';
 
@@ -9,17 +9,17 @@ const ms = (v) => `${number(v, v < 10 ? 2 : 0)} ms`;
 export const plain = (v) => number(v, v < 10 ? 2 : 0);
 const binary = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
-// figures has the title of each figure, how to write its values, and what between its lines is round.
+// figures has each metric's title, value format and grid steps.
 const figures = {
   requests_per_s: ['Requests per second', plain],
   failed_per_s: ['Errors per second (5xx)', plain],
-  p99_ms: ['Time of requests, 99th percentile', ms],
-  p50_ms: ['Time of requests, median', ms],
+  p99_ms: ['Request latency, p99', ms],
+  p50_ms: ['Request latency, median', ms],
   writes_per_s: ['Writes applied per second', plain],
-  sync_p99_ms: ['Time of disk syncs, 99th percentile', ms],
-  waiting_changes: ['Waiting for fan-out and search', plain],
+  sync_p99_ms: ['Disk sync latency, p99', ms],
+  waiting_changes: ['Fan-out and search backlog', plain],
   sent_bytes_per_s: ['Sent to other nodes per second', bytes, binary],
-  cpu_cores: ['Processors in use', plain],
+  cpu_cores: ['CPU cores in use', plain],
   memory_bytes: ['Memory', bytes, binary],
   disk_used_bytes: ['Disk used', bytes, binary],
   disk_free_bytes: ['Disk free', bytes, binary],
@@ -57,7 +57,7 @@ function series(history, name) {
   })];
 }
 
-// clock writes times as the reader's country does, as finely as the lines are apart.
+// clock formats axis times in the reader's locale, with the precision of the grid.
 function clock(_, ticks, axis, space, apart) {
   const form = apart >= 604800 ? { month: 'short', day: 'numeric' } : apart >= 86400 ? { weekday: 'short', day: 'numeric' } : { hour: '2-digit', minute: '2-digit', ...(apart < 60 && { second: '2-digit' }) };
   return ticks.map((t) => new Date(1000 * t).toLocaleString([], form));
@@ -70,7 +70,7 @@ function axes(format, round) {
 
 // chart returns one chart, which is drawn by set.
 export function chart(name, [title, format, round] = figures[name]) {
-  const place = el('div', { class: 'plot', role: 'img', tabindex: '0', 'aria-label': `${title}: no figures yet` });
+  const place = el('div', { class: 'plot', role: 'img', tabindex: '0', 'aria-label': `${title}: no data yet` });
   const now = el('p', { class: 'row now' });
   const node = el('figure', { class: 'card chart' }, el('figcaption', {}, el('strong', {}, title)), place, now);
   let plot, nodes = [], drawn = '';
@@ -109,7 +109,7 @@ export function chart(name, [title, format, round] = figures[name]) {
         plot.setData(data);
       }
       tell();
-      place.ariaLabel = `${title}: ${shown.map(({ label }, i) => `${label} ${data[i + 1].at(-1) == null ? 'no figure' : format(data[i + 1].at(-1))}`).join(', ')}. The arrow keys go through time.`;
+      place.ariaLabel = `${title}: ${shown.map(({ label }, i) => `${label} ${data[i + 1].at(-1) == null ? 'no data' : format(data[i + 1].at(-1))}`).join(', ')}. Use the arrow keys to move through time.`;
     },
     close() {
       fit.disconnect();
@@ -122,8 +122,8 @@ export function chart(name, [title, format, round] = figures[name]) {
 // overview, for the names and the colours of the nodes.
 export function panel(names = Object.keys(figures), only = undefined) {
   const all = names.map((name) => chart(name));
-  const choices = el('div', { class: 'row spans', role: 'group', 'aria-label': 'Time shown' }, spans.map(([span, label]) => el('button', { type: 'button', onclick: () => choose(span) }, label)));
-  const note = el('p', { class: 'dim' }, 'Asking the nodes what they remember…');
+  const choices = el('div', { class: 'row spans', role: 'group', 'aria-label': 'Time range' }, spans.map(([span, label]) => el('button', { type: 'button', onclick: () => choose(span) }, label)));
+  const note = el('p', { class: 'dim' }, 'Loading…');
   const grid = el('div', { class: 'charts', hidden: true }, all.map((c) => c.node));
   const node = el('section', { 'aria-label': 'Load' }, el('div', { class: 'row' }, choices, note), grid);
   let span = sessionStorage.getItem('span') ?? '1h', history, overview, timer, turn = 0;
@@ -133,7 +133,7 @@ export function panel(names = Object.keys(figures), only = undefined) {
     const of = shown.map((n) => history.nodes.find((h) => h.node === n.id) ?? { node: n.id, at: [], figures: {} });
     const some = of.some((n) => n.at.length);
     grid.hidden = !some;
-    note.textContent = some ? '' : 'Gathering: the first figures come within half a minute.';
+    note.textContent = some ? '' : 'Collecting data. Charts appear within 30 seconds.';
     if (some) all.forEach((c) => c.set({ ...history, nodes: of }, shown));
   };
   async function round() {

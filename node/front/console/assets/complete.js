@@ -1,11 +1,12 @@
-// Completion of @names and #tags while somebody writes.
+// Autocompletion of @mentions and #hashtags.
 
 import { el } from './dom.js';
 import { get } from './api.js';
-import { face, nameOf } from './posts.js';
+import { place } from './menus.js';
+import { face, nameOf } from './users.js';
 
 const begun = /(?<![\p{L}\p{N}_/])([@#])([\p{L}\p{N}_]+)$/u;
-const pause = 150; // milliseconds without a key before the node is asked
+const pause = 150; // milliseconds after the last keystroke
 
 async function find(sign, word) {
   const { items } = await get(`/v1/search?${new URLSearchParams({ q: word, type: sign === '@' ? 'users' : 'tags', limit: 6 })}`);
@@ -13,8 +14,8 @@ async function find(sign, word) {
     : { word: `#${i.tag}`, shown: [`#${i.tag}`] }));
 }
 
-// complete offers what the word at the cursor of a text may become. Arrows choose, Enter and Tab
-// accept, Escape declines.
+// complete suggests completions for the word at the cursor. Arrows select, Enter and Tab accept,
+// Escape dismisses.
 export function complete(text) {
   const list = el('ul', { class: 'offers', role: 'listbox', id: `${text.id}-offers`, 'aria-label': 'Suggestions', hidden: true });
   text.after(list);
@@ -28,6 +29,7 @@ export function complete(text) {
     list.hidden = !offers.length;
     list.replaceChildren(...offers.map((o, i) => el('li', { role: 'option', id: `${list.id}-${i}`, onpointerdown: (event) => { event.preventDefault(); take(o); } }, o.shown)));
     choose(0);
+    if (offers.length) place(list, text);
   }
   function choose(i) {
     at = (i + offers.length) % (offers.length || 1);

@@ -1,100 +1,140 @@
-// The form that writes posts: audience, draft, and completion of names and hashtags.
+// The form that writes and edits posts.
 
-import { check, choice, el, field, form, input, say, takeOut } from './dom.js';
-import { call, get, meet, newKey, part, post, viewer, whoIs } from './api.js';
-import { audiences, nameOf, readersOf } from './posts.js';
+import { area, check, choice, dateTime, dialog, el, field, form, input, say, takeOut } from './dom.js';
+import { call, get, meet, newKey, part, post, postingDefaults, viewer, whoIs } from './api.js';
 import { complete } from './complete.js';
+import { draft } from './drafts.js';
+import { languages } from './languages.js';
 import { tray } from './media.js';
+import { audiences, gist, readersOf } from './text.js';
+import { nameOf } from './users.js';
 
 const maxText = 5000;
-const width = { direct: 0, followers: 1, public: 2 };
+const order = ['direct', 'followers', 'unlisted', 'public'];
+const narrower = (a, b = a) => order.find((v) => v === a || v === b);
+const durations = { 1: '1 hour', 6: '6 hours', 24: '1 day', 72: '3 days', 168: '7 days' };
 
-// draft keeps what is being written, with its audience, until it is sent.
-function draft(name) {
-  const key = `draft ${name}`;
-  return {
-    get: () => JSON.parse(localStorage.getItem(key) ?? '{}'),
-    set: (value) => (value?.text.trim() || value?.media.length ? localStorage.setItem(key, JSON.stringify(value)) : localStorage.removeItem(key)),
-  };
-}
+const select = (id, name, label, options, chosen) => el('select', { id: `${id}-${name}`, name, 'aria-label': label, title: label },
+  Object.entries(options).map(([value, text]) => el('option', { value, selected: value === chosen }, text)));
+const option = (label, isOpen, ...fields) => el('details', { open: Boolean(isOpen) }, el('summary', { class: 'dim' }, label), fields);
 
 // composer returns a form that publishes a post, or changes the post edit, and calls done with the
-// result. A reply has the audience of the post that it answers, unless the writer chooses another.
-export function composer({ id, done, replyTo, quote, edit, start = '', audience = 'public' }) {
-  const kept = draft(edit ? `edit ${edit.id}` : replyTo ? `reply ${replyTo.id}` : quote ? `quote ${quote.id}` : start || 'post');
-  const { text: begun = edit?.text ?? start, visibility: chosen = replyTo?.visibility ?? audience, media = edit?.media } = kept.get();
-  const what = edit ? 'Save' : replyTo ? 'Reply' : 'Post';
-  id ??= what.toLowerCase();
-  const text = el('textarea', { id: `${id}-text`, name: 'text', dir: 'auto', rows: 3, maxlength: maxText, required: true, placeholder: replyTo ? 'Your reply' : 'What goes round?', value: begun });
-  const visibility = el('select', { id: `${id}-visibility`, name: 'visibility', value: chosen }, Object.entries(audiences).map(([v, l]) => el('option', { value: v, selected: v === chosen }, l)));
-  const time = el('input', { id: `${id}-time`, name: 'publish_at', type: 'datetime-local', value: kept.get().time ?? '' });
-  const later = !edit && el('details', { open: time.value ? true : undefined, ontoggle() { if (!later.open && time.value) { time.value = ''; changed(); } } },
-    el('summary', { class: 'dim' }, 'Later'), field('Publish at', time), el('a', { href: '#/jobs/grapevine.posts/waiting' }, 'Your scheduled posts'));
-  const { warning = (edit ?? replyTo)?.content_warning, sensitive = edit?.sensitive, answers = '' } = kept.get();
-  const cover = el('details', { open: Boolean(warning || sensitive) }, el('summary', { class: 'dim' }, 'Warning'),
-    input('What readers see first', 'content_warning', { value: warning, maxlength: 500, required: false }), check('Sensitive', { name: 'sensitive', checked: sensitive }));
-  const options = el('textarea', { id: `${id}-options`, name: 'poll.options', class: 'lines', dir: 'auto', value: answers });
-  const question = !edit && el('details', { open: Boolean(answers) }, el('summary', { class: 'dim' }, 'Poll'),
-    field('Answers, one a line', options), choice('Ends after', 'hours', { 1: 'an hour', 24: 'a day', 72: 'three days', 168: 'a week' }, '24'), check('Several may be chosen', { name: 'multiple' }));
-  const note = el('small', { role: 'status' });
-  let key = newKey(); // a post that is sent again, because no answer came, is the same post
-  // A direct reply to a direct post is for the same people, whomever its text mentions.
+// result. A reply starts with its parent's content warning, and with no wider visibility than its parent's.
+function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
+  const saved = draft(edit ? `edit ${edit.id}` : replyTo ? `reply ${replyTo.id}` : quote ? `quote ${quote.id}` : start || 'post', localStorage);
+  const defaults = postingDefaults.get();
+  const was = {
+    text: edit?.text ?? start, visibility: audience ?? narrower(defaults.visibility, (replyTo ?? quote)?.visibility), media: edit?.media, time: '', answers: '', hours: '24',
+    warning: (edit ?? replyTo)?.content_warning, sensitive: edit?.sensitive, language: (edit ?? defaults).language ?? '', ...saved.get(),
+  };
+  const verb = edit ? 'Save' : replyTo ? 'Reply' : 'Post';
+  id ??= verb.toLowerCase();
+  const text = el('textarea', { id: `${id}-text`, name: 'text', dir: 'auto', rows: 3, maxlength: maxText, 'aria-label': 'Post text', placeholder: replyTo ? 'Write your reply' : "What's new?", value: was.text });
+  const visibility = select(id, 'visibility', 'Visibility', audiences, was.visibility);
+  const language = select(id, 'language', 'Language', languages(was.language), was.language);
+  const time = el('input', { id: `${id}-time`, name: 'publish_at', type: 'datetime-local', value: was.time });
+  const note = el('small', { role: 'status' }), send = el('button', { type: 'submit', class: 'main' }, verb);
+  const attached = tray(id, text, was.media, changed);
+  let wasEmpty = attached.isEmpty();
+  let key = newKey(); // a retry after a lost response must not post twice
+  let stored = JSON.stringify(saved.get());
+
+  // A direct reply to a direct message goes to the same people, whomever it mentions.
   const to = () => (replyTo?.visibility === 'direct' && visibility.value === 'direct' ? readersOf(replyTo) : undefined);
-  const readers = () => {
-    if (to()) return `Only for ${to().map((user) => nameOf(whoIs(user))).join(', ')}.`;
-    return /@\w/.test(text.value) ? 'Everybody whom you mention will see it.' : 'Only you will see it: mention somebody.';
-  };
-  const notice = () => {
+  function hint() {
     const left = maxText - text.value.length;
-    note.textContent = left < 200 ? `${left} left`
-      : visibility.value === 'direct' ? readers()
-        : replyTo && width[visibility.value] > width[replyTo.visibility] ? 'More people will see this than the post that you answer.' : '';
-  };
-  const changed = () => {
-    key = newKey();
-    kept.set({ text: text.value, visibility: visibility.value, media: attached.all(), time: time.value, warning: f.elements.content_warning.value, sensitive: f.elements.sensitive.checked, answers: options.value });
+    if (left < 200) return `${left} characters left`;
+    if (to()) return `Only for ${to().map((user) => nameOf(whoIs(user))).join(', ')}.`;
+    if (visibility.value === 'direct') return /@\w/.test(text.value) ? 'Everyone you mention will see this.' : 'Mention someone, or only you will see this.';
+    if (replyTo && narrower(visibility.value, replyTo.visibility) !== visibility.value) return 'More people will see this than the post you are replying to.';
+    return visibility.value === 'unlisted' ? 'Anyone can see this, but it stays out of public timelines, search and trends.' : '';
+  }
+  const entered = ({ elements: e } = f) => ({
+    text: text.value, visibility: visibility.value, language: language.value, media: attached.all(), time: time.value, warning: e.content_warning.value, sensitive: e.sensitive.checked,
+    answers: e['poll.options']?.value ?? '', hours: e.hours?.value, multiple: e.multiple?.checked,
+  });
+  function update() {
     text.required = attached.isEmpty();
-    notice();
-  };
-  const attached = tray(id, text, media, changed);
-  text.required = attached.isEmpty();
-  const f = form({ class: 'composer', 'aria-label': edit ? 'Edit' : replyTo ? 'Reply' : 'New post', oninput: changed }, async () => {
+    note.textContent = hint();
+    send.textContent = time.value ? 'Schedule' : verb;
+    // A collapsed option still applies, so it is marked.
+    for (const d of f.querySelectorAll('.extras details')) d.classList.toggle('set', [...d.querySelectorAll('input, textarea')].some((c) => (c.type === 'checkbox' ? c.checked && c.name === 'sensitive' : c.value)));
+  }
+  function changed() {
+    if (defaults.sensitive && wasEmpty && !attached.isEmpty()) f.elements.sensitive.checked = true; // the default is about media
+    wasEmpty = attached.isEmpty();
+    const now = entered();
+    key = newKey();
+    saved.set((now.text.trim() && now.text !== start) || now.media.length || now.warning || now.answers || now.time ? now : {});
+    stored = JSON.stringify(saved.get());
+    update();
+  }
+
+  async function publish() {
     await attached.ready();
-    const [sent, ids] = [text.value, attached.all().map((m) => m.id)];
-    const at = time.value && new Date(time.value);
-    const { content_warning: warned, sensitive: covered, hours, multiple } = f.elements;
-    const covering = { content_warning: warned.value.trim(), sensitive: covered.checked };
-    const lines = options.value.split('\n').map((line) => line.trim()).filter(Boolean);
-    const poll = question.open && lines.length ? { options: lines, multiple: multiple.checked, ends_at: new Date(Number(at || Date.now()) + hours.value * 36e5) } : undefined;
+    const sent = entered(), media = sent.media.map((m) => m.id), at = sent.time && new Date(sent.time);
+    const options = sent.answers.split('\n').map((line) => line.trim()).filter(Boolean);
+    const content = { content_warning: sent.warning.trim(), sensitive: sent.sensitive, language: sent.language };
     const made = edit
-      ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { text: text.value || undefined, media: ids, ...covering })
-      : await post('/v1/posts', { text: text.value, visibility: visibility.value, to: to(), ...covering, poll, quote: quote?.id, ...(ids.length && { media: ids }), ...(replyTo && { reply_to: replyTo.id }), ...(at && { publish_at: at }) }, key);
-    takeOut(text, sent, start);
-    time.value = warned.value = options.value = '';
-    covered.checked = false;
-    attached.drop(ids);
-    changed();
-    if (text.value === start && attached.isEmpty()) kept.set();
-    say(at ? `Will be published at ${at.toLocaleString()}` : made.queue ? 'Will be published when a moderator approves it' : { Save: 'Saved', Reply: 'Answered', Post: 'Posted' }[what]);
+      ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { ...content, text: sent.text || undefined, media })
+      : await post('/v1/posts', {
+        ...content, text: sent.text, visibility: sent.visibility, to: to(), quote: quote?.id, reply_to: replyTo?.id, media: media.length ? media : undefined, publish_at: at || undefined,
+        poll: options.length ? { options, multiple: sent.multiple, ends_at: new Date(Number(at || Date.now()) + sent.hours * 36e5) } : undefined,
+      }, key);
+    // What was typed while the request was in flight belongs to the next post.
+    for (const [control, value] of [[time, sent.time], [f.elements.content_warning, sent.warning], [f.elements['poll.options'], sent.answers]]) if (control?.value === value) control.value = '';
+    f.elements.sensitive.checked = false;
+    attached.drop(media);
+    takeOut(text, sent.text, start);
+    say(at ? `Scheduled for ${dateTime(at)}` : made.queue ? 'Your post will be published when a moderator approves it' : { Save: 'Changes saved', Reply: 'Reply posted', Post: 'Posted' }[verb]);
     if (made.queue) f.closest('dialog')?.close(); // there is no post to show yet
     else done?.({ ...made, quoted: quote });
-  },
-  el('div', { class: 'field' }, el('label', { class: 'visually-hidden', for: text.id }, 'Text'), text),
-  note, attached.node, el('div', { class: 'extras' }, later, cover, question),
-  el('div', { class: 'row' }, !edit && el('label', { class: 'visually-hidden', for: visibility.id }, 'Who sees it'), !edit && visibility, el('span', { class: 'grow' }), el('button', { type: 'submit', class: 'main' }, what)));
+  }
+
+  const f = form({ class: 'composer', 'aria-label': edit ? 'Edit post' : replyTo ? 'Reply' : 'New post', draft: false, oninput: changed }, publish,
+    el('div', { class: 'field' }, text), note, attached.node,
+    el('div', { class: 'extras' },
+      !edit && option('Schedule', was.time, field('Publish at', time), el('a', { href: '#/scheduled' }, 'Your scheduled posts')),
+      option('Content warning', was.warning || was.sensitive, input('Warning text', 'content_warning', { value: was.warning, maxlength: 500, required: false }), check('Mark as sensitive', { name: 'sensitive', checked: was.sensitive })),
+      !edit && option('Poll', was.answers, area('Options, one per line', 'poll.options', { id: `${id}-options`, class: 'lines', value: was.answers }),
+        choice('Poll duration', 'hours', durations, was.hours), check('Allow multiple choices', { name: 'multiple', checked: was.multiple }))),
+    el('div', { class: 'row' }, !edit && visibility, language, el('span', { class: 'grow' }), send));
   text.addEventListener('keydown', (event) => {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) f.requestSubmit();
   });
   complete(text);
-  if (replyTo?.visibility === 'direct') meet(readersOf(replyTo)).then(notice);
+  if (replyTo?.visibility === 'direct') meet(readersOf(replyTo)).then(update);
   if (replyTo?.visibility === 'followers') warn(replyTo, note);
-  notice();
-  return f;
+  update();
+  const hasOldDefaults = () => Object.entries(postingDefaults.get()).some(([name, value]) => value !== defaults[name]);
+  return Object.assign(f, { isStale: () => stored !== JSON.stringify(saved.get()) || (stored === '{}' && attached.isEmpty() && hasOldDefaults()) });
 }
 
-// warn tells a writer whose followers do not include the author of the post that is answered.
+// warn tells the writer of a followers-only reply if the parent's author will not see it.
 async function warn(p, note) {
   if (p.author === viewer().id) return;
   const { followed_by: isFollower } = await get(`/v1/users/${part(viewer().id)}/relations/${part(p.author)}`);
-  if (!isFollower) note.textContent = `${nameOf(whoIs(p.author))} does not follow you, so will not see this. To reach them, choose “${audiences.direct}” and mention them.`;
+  if (!isFollower) note.textContent = `${nameOf(whoIs(p.author))} does not follow you and will not see this. To reach them, choose “${audiences.direct}” and mention them.`;
+}
+
+// inlineComposer returns a composer for the top of a timeline. Other views, tabs and the dialog share
+// its draft, so it is rebuilt when they change it.
+export function inlineComposer(options) {
+  const box = el('div', { class: 'card wide-only inline' }, composer(options));
+  return Object.assign(box, { sync() { if (box.firstChild.isStale()) box.replaceChildren(composer(options)); } });
+}
+
+const sync = () => document.querySelector('.card.inline')?.sync();
+for (const name of ['shown', 'storage', 'defaults']) addEventListener(name, sync);
+
+// write opens a composer in a dialog.
+export function write(title, options) {
+  const about = options.replyTo ?? options.quote;
+  const d = dialog(title, about && el('blockquote', { class: 'dim text short', dir: 'auto' }, gist(about)), composer({ ...options, done(p) {
+    d.close();
+    options.done?.(p);
+    if (!options.edit) dispatchEvent(new CustomEvent('posted', { detail: p }));
+  } }));
+  d.addEventListener('close', sync);
+  d.querySelector('textarea').focus();
 }

@@ -1,5 +1,7 @@
 // All DOM nodes are created here. Text is inserted as text nodes, never as markup.
 
+import { autosave, draft } from './drafts.js';
+
 const svgSpace = 'http://www.w3.org/2000/svg';
 
 function fill(node, attributes, children) {
@@ -9,7 +11,7 @@ function fill(node, attributes, children) {
     else if (name === 'value') node.value = value;
     else node.setAttribute(name, value === true ? '' : String(value));
   }
-  node.append(...children.flat(3).filter((c) => c !== null && c !== undefined && c !== false));
+  node.append(...children.flat(Infinity).filter((c) => c !== null && c !== undefined && c !== false));
   return node;
 }
 
@@ -40,6 +42,9 @@ const drawings = {
   dark: 'M19.5 14.5A8 8 0 1 1 9.5 4.5a6.5 6.5 0 0 0 10 10z',
   bookmark: 'M6.5 4h11v16.5L12 16.5l-5.5 4z',
   shield: 'M12 3.5l7 2.5v6c0 4-3 7-7 8.5-4-1.5-7-4.5-7-8.5V6z',
+  info: 'M20.5 12a8.5 8.5 0 1 1-17 0 8.5 8.5 0 0 1 17 0M12 11v5.5M12 7.5v.5',
+  unlisted: 'M6 11h12v9H6zM8.5 11V7.5a3.5 3.5 0 0 1 6.8-1.2',
+  poll: 'M6 20v-9M12 20V4M18 20v-6',
   leave: 'M10 4H5v16h5M14 8l4 4-4 4M18 12H9',
 };
 export const icon = (name) => svg('svg', { class: `icon icon-${name}`, viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: drawings[name] }));
@@ -84,37 +89,46 @@ export function field(label, input, help) {
   return el('div', { class: 'field' }, el('label', { for: id }, label), input, hint);
 }
 
-// input and choice return fields for the member of a request with that name.
+// input, area and choice return fields that are named after the request member they fill.
 let inputs = 0;
 export const input = (label, name, attributes, help) => field(label, el('input', { id: `input-${++inputs}`, name, required: true, dir: 'auto', ...attributes }), help);
+export const area = (label, name, attributes, help) => field(label, el('textarea', { id: `input-${++inputs}`, name, dir: 'auto', ...attributes }), help);
 export const choice = (label, name, options, chosen) => field(label, el('select', { id: `input-${++inputs}`, name }, Object.entries(options).map(([value, text]) => el('option', { value, selected: value === chosen }, text))));
 export const check = (label, attributes) => el('label', { class: 'check' }, el('input', { type: 'checkbox', ...attributes }), label);
 export const submit = (label) => el('button', { type: 'submit', class: 'main' }, label);
 
-// values returns what was entered in a form, without what was left empty.
+// values returns a form's non-empty values.
 export const values = (f) => Object.fromEntries([...new FormData(f)].filter(([, v]) => v !== '').map(([name, v]) => [name, f.elements[name].type === 'number' ? Number(v) : v]));
 
-// again draws the view anew.
+// again redraws the current view. Forms keep their input.
 export const again = () => dispatchEvent(new Event('again'));
 
-// form returns a form that calls act when it is sent. An error is shown at the control that it
-// names, by the member of the request, or else at the end.
-export function form(attributes, act, ...children) {
+// form returns a form that calls act on submit. An error appears at the field that it names, or else
+// above the button. Input is saved under the name in the draft attribute (by default that of the view
+// and the form; false for none) until act succeeds.
+export function form({ draft: name, ...attributes }, act, ...children) {
   const general = el('p', { class: 'wrong', role: 'alert' });
   const f = el('form', attributes, children);
   const send = f.querySelector('[type=submit]');
   (send.parentElement === f ? send : send.parentElement).before(general);
+  f.draft = name === false ? undefined : draft(name ?? `${location.hash} ${attributes['aria-label']}`);
+  if (f.draft) autosave(f, f.draft);
   const clear = () => {
     general.textContent = '';
     f.querySelectorAll('[aria-invalid]').forEach((control) => { control.ariaInvalid = null; control.parentElement.querySelector('.wrong')?.remove(); });
   };
   f.addEventListener('submit', guard(send, async () => {
     clear();
+    const sent = f.draft?.get();
+    f.draft?.set(); // now, because act may redraw the form
     try {
       await act(f);
     } catch (error) {
+      f.draft?.set({ ...sent, ...f.draft.get() });
       const control = error.field && f.elements[error.field];
       if (!control?.parentElement?.matches('.field')) return void (general.textContent = error.message);
+      const folded = control.closest('details');
+      if (folded) folded.open = true;
       control.ariaInvalid = 'true';
       control.after(el('p', { class: 'wrong', role: 'alert' }, error.text));
       control.focus();
@@ -123,28 +137,76 @@ export function form(attributes, act, ...children) {
   return f;
 }
 
-// takeOut removes a text that was sent from its control. What was typed while the reply took its
-// time is for the next one.
-export function takeOut(control, sent, start = '') {
-  if (control.value.startsWith(sent)) control.value = start + control.value.slice(sent.length);
+// editor returns a form for stored values, which says when it has unsaved changes.
+export function editor(attributes, act, ...children) {
+  const unsaved = el('span', { class: 'dim unsaved' }, 'Unsaved changes ', button('Discard', () => { f.draft.set(); again(); }, { class: 'quiet' }));
+  const f = form(attributes, async () => {
+    await act(f);
+    mark();
+    say('Changes saved');
+  }, children, el('div', { class: 'row' }, submit('Save changes'), unsaved));
+  const mark = () => { unsaved.hidden = !Object.keys(f.draft.get()).length; };
+  f.addEventListener('input', mark);
+  mark();
+  return f;
 }
 
-// dialog shows content above the page until it is closed, and returns the element.
+// takeOut removes the text that was sent from its control, and keeps what was typed since.
+export function takeOut(control, sent, start = '') {
+  if (control.value.startsWith(sent)) control.value = start + control.value.slice(sent.length);
+  control.dispatchEvent(new Event('input', { bubbles: true }));
+}
+
+// dialog shows content above the page until it is closed, and returns the element. A click outside
+// closes it, unless it holds a password or a secret, which could not be restored.
 export function dialog(title, ...content) {
   const d = el('dialog', { 'aria-label': title }, el('div', {},
     el('div', { class: 'row' }, el('h2', { class: 'grow' }, title), el('button', { type: 'button', class: 'quiet', 'aria-label': 'Close', onclick: () => d.close() }, '✕')), content));
+  let pressed; // a selection that is dragged out of the dialog also ends in a click on it
   d.addEventListener('close', () => d.remove());
-  d.addEventListener('click', (event) => { if (event.target === d) d.close(); });
+  d.addEventListener('pointerdown', ({ target }) => { pressed = target; });
+  d.addEventListener('click', ({ target }) => { if (target === d && pressed === d && !d.querySelector('.secret, [type=password]')) d.close(); });
   document.body.append(d);
   d.showModal();
   return d;
 }
 
-// ask shows a form in a dialog, and calls act with its values.
-export function ask(title, act, ...fields) {
-  const d = dialog(title, form({ 'aria-label': title }, async (f) => { await act(values(f)); d.close(); }, fields, submit(title)));
-  d.querySelector('input')?.focus();
+// ask shows a form in a dialog, and calls act with its values. about keeps the drafts of different subjects apart.
+export function ask({ title, verb = title, about = location.hash }, act, ...fields) {
+  const d = dialog(title, form({ 'aria-label': title, draft: `${title} ${JSON.stringify(about)}` }, async (f) => { await act(values(f)); d.close(); }, fields, submit(verb)));
+  d.querySelector('input, textarea')?.focus();
 }
+
+// copy puts text on the clipboard. The clipboard API is missing on plain HTTP.
+export async function copy(text) {
+  try {
+    await navigator.clipboard.writeText(text);
+  } catch {
+    const focused = document.activeElement, source = el('textarea', { class: 'visually-hidden', readonly: true, value: text });
+    (document.querySelector('dialog[open]') ?? document.body).append(source);
+    source.select();
+    const isCopied = document.execCommand('copy');
+    source.remove();
+    focused.focus();
+    if (!isCopied) throw new Error('Your browser does not allow copying. Select the text and copy it yourself.');
+  }
+  say('Copied');
+}
+
+export function copyButton(text, label = 'Copy') {
+  const b = button(label, async () => {
+    await copy(text);
+    b.textContent = 'Copied'; // a dialog covers the status message
+    setTimeout(() => { b.textContent = label; }, 2000);
+  });
+  return b;
+}
+
+// secret shows a code or link that the reader must take away, with a button to copy it.
+export const secret = (text, attributes) => el('div', { class: 'secret' }, el('pre', { tabindex: 0, ...attributes }, text), copyButton(text));
+
+// tabs returns a bar of [href, label] links. current is the href of the selected one.
+export const tabs = (label, links, current = location.hash) => el('nav', { class: 'tabs', 'aria-label': label }, links.map(([href, text]) => el('a', { href, 'aria-current': href === current && 'page' }, text)));
 
 export const empty = (text, ...more) => el('p', { class: 'empty' }, text, ...more);
 
@@ -156,6 +218,9 @@ function since(date) {
   return seconds < 5 ? 'now' : `${Math.floor(seconds / size)} ${unit}`;
 }
 
+export const dateTime = (at) => new Date(at).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+export const fixedTime = (at) => el('time', { datetime: at, 'data-fixed': '' }, dateTime(at));
+
 export function ago(time) {
   const date = new Date(time);
   return el('time', { dir: 'ltr', datetime: date.toISOString(), title: date.toLocaleString() }, since(date));
@@ -166,12 +231,14 @@ export function age() {
   for (const t of document.querySelectorAll('time:not([data-fixed])')) t.textContent = since(new Date(t.dateTime));
 }
 
+const stateAttributes = ['open', 'style', 'data-read']; // set after drawing
+
 // morph changes the node old to match fresh. It does not touch equal parts, which
 // preserves focus, selection, scrolling and open details. The listeners of old remain.
 export function morph(old, fresh) {
   if (old.nodeName !== fresh.nodeName) return old.replaceWith(fresh);
   if (old.nodeType === Node.TEXT_NODE) return old.data === fresh.data || (old.data = fresh.data);
-  for (const { name } of [...old.attributes]) if (name !== 'open' && !fresh.hasAttribute(name)) old.removeAttribute(name);
+  for (const { name } of [...old.attributes]) if (!stateAttributes.includes(name) && !fresh.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   const was = [...old.childNodes];
   const is = [...fresh.childNodes];
@@ -186,7 +253,7 @@ export function bytes(n) {
 }
 
 export const number = (n, digits = 0) => Number(n ?? 0).toLocaleString('en', { maximumFractionDigits: digits });
-export const many = (n, one) => `${number(n)} ${one}${n === 1 ? '' : 's'}`;
+export const many = (n, one, more = `${one}s`) => `${number(n)} ${n === 1 ? one : more}`;
 
 // commands formats text between backquotes as code.
 export const commands = (text) => text.split('`').map((piece, i) => (i % 2 ? el('code', {}, piece) : piece));

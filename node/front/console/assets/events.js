@@ -1,4 +1,4 @@
-// What the nodes saw happen.
+// The cluster's event log.
 
 import { ago, el } from './dom.js';
 import { asOperator } from './api.js';
@@ -7,7 +7,7 @@ import { called } from './copies.js';
 const alarming = ['down', 'split', 'problem'], pleasing = ['up', 'healed', 'solved', 'joined', 'started'];
 const together = 60000; // milliseconds: the same, seen by several nodes
 
-// gathered joins what several nodes saw of one event.
+// gathered merges several nodes' reports of one event.
 function gathered(events) {
   const out = [];
   for (const e of events) {
@@ -21,7 +21,7 @@ function gathered(events) {
 // happened returns a list of the latest events that all nodes saw, or of all that one saw.
 export function happened(only) {
   const list = el('ol', { class: 'plain events' });
-  const node = el('section', { class: 'card', id: 'events' }, el('h2', {}, only ? 'What it saw happen' : 'What happened'), list);
+  const node = el('section', { class: 'card', id: 'events' }, el('h2', {}, only ? 'Events on this node' : 'Recent events'), list);
   let events, overview, timer, closed = false;
   const names = (ids) => [...new Set(ids)].map((id) => called(overview.nodes.find((n) => n.member.id === id) ?? { member: { short: id.slice(-8) } })).join(', ');
   const text = (e) => (only || e.about !== e.node ? e.what : e.what.includes('this node') ? e.what.replace('this node', names([e.node])) : `${names([e.node])}: ${e.what}`);
@@ -29,7 +29,7 @@ export function happened(only) {
     if (!events || !overview) return;
     const shown = gathered(only ? events.filter((e) => e.node === only) : events).slice(0, only ? 200 : 12);
     list.replaceChildren(...(shown.length ? shown.map((e) => el('li', {}, ago(e.at), el('span', { class: `mark ${alarming.includes(e.kind) ? 'bad' : pleasing.includes(e.kind) ? 'good' : ''}`, 'aria-hidden': 'true' }),
-      el('span', {}, text(e), !only && e.about !== e.node && el('span', { class: 'dim' }, ` (seen by ${names(e.by)})`)))) : [el('li', { class: 'dim' }, 'Nothing yet.')]));
+      el('span', {}, text(e), !only && e.about !== e.node && el('span', { class: 'dim' }, ` (reported by ${names(e.by)})`)))) : [el('li', { class: 'dim' }, 'No events yet.')]));
   };
   async function round() {
     if (!document.hidden || !events) {

@@ -1,4 +1,4 @@
-// Paged lists that load as one scrolls, and keep up with what happens.
+// Paged lists with infinite scrolling and live updates.
 
 import { button, el, empty, many } from './dom.js';
 import { get, part } from './api.js';
@@ -11,20 +11,24 @@ const withCursor = (url, cursor) => (cursor ? `${url}${url.includes('?') ? '&' :
 export function endless(path, list, nothing, show) {
   const foot = el('div', { class: 'foot' }, empty('Loading…'));
   const near = new IntersectionObserver(([e]) => { if (e.isIntersecting) foot.querySelector('button')?.click(); }, { rootMargin: '900px' });
+  let following, loading; // the next page's cursor, and its request
+  // next loads the next page, and returns whether there was one.
+  const next = async () => Boolean(following) && (await (loading ??= more(following).finally(() => { loading = undefined; })), true);
   async function more(cursor) {
     try {
       const page = await get(withCursor(path, cursor));
       await show(page.items, cursor, page);
-      if (page.next) foot.replaceChildren(button('Show more', () => more(page.next), { class: 'quiet' }));
+      following = page.next;
+      if (page.next) foot.replaceChildren(button('Load more', next, { class: 'quiet' }));
       else foot.replaceChildren(list.childElementCount ? '' : nothing instanceof Node ? nothing : empty(nothing));
-      near.unobserve(foot); // so that it looks again
+      near.unobserve(foot); // observing again checks the position again
       near.observe(foot);
     } catch (error) {
       near.unobserve(foot);
       foot.replaceChildren(empty(`${error.message} `, button('Try again', () => more(cursor), { class: 'quiet' })));
     }
   }
-  return { foot, more, loaded: more('') };
+  return { foot, more, next, loaded: more('') };
 }
 
 const maxShown = 1000; // posts that a page keeps
@@ -37,7 +41,7 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
   const marker = el('button', { type: 'button', class: 'main', hidden: true, onclick: () => { reveal(); scrollTo({ top: 0 }); } }, 'New posts');
   const waiting = new Map(); // new posts that the reader has not asked for yet
   let pages = []; // {cursor, ids}
-  let isBehind = false; // more posts are new than a page has
+  let isBehind = false; // there is more than a page of new posts
   const cardOf = (id) => list.querySelector(`:scope > [data-id="${CSS.escape(id)}"]`);
   const fresh = (posts) => posts.filter((p) => !waiting.has(p.id) && !cardOf(p.id));
 
@@ -47,7 +51,7 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
     pages.push({ cursor, ids: posts.map((p) => p.id) });
     list.append(...fresh(posts).map((p) => card(p)));
   }
-  const { foot, more, loaded } = endless(path, list, nothing, show);
+  const { foot, more, next, loaded } = endless(path, list, nothing, show);
 
   function reveal() {
     const cards = [...waiting.values()].sort((a, b) => (a.id < b.id ? 1 : -1)).map((p) => card(p));
@@ -82,14 +86,16 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
     await loaded;
     for (const page of pages.filter((p, i) => i === 0 || isInView(p))) {
       const before = actions;
-      const now = (await get(withCursor(path, page.cursor))).items.map((item) => item.post ?? item);
+      const read = await get(withCursor(path, page.cursor)), now = read.items.map((item) => item.post ?? item);
       await meetAuthors(now);
-      if (acting || before !== actions) return; // the reader was faster
+      if (acting || before !== actions) return; // the reader acted meanwhile, so this page may be stale
       const is = new Set(now.map((p) => p.id));
       if (isOrdered) {
         if (page === pages[0] && list.firstChild && now.length && fresh(now).length === now.length) isBehind = true;
         page.ids.filter((id) => !is.has(id) && id >= (now.at(-1)?.id ?? '')).forEach((id) => cardOf(id)?.remove());
         if (page === pages[0]) await add(...now.filter((p) => p.id > (page.ids[0] ?? '')));
+      } else if (!page.cursor && !read.next) {
+        page.ids.filter((id) => !is.has(id)).forEach((id) => cardOf(id)?.remove());
       }
       now.filter((p) => cardOf(p.id)).map((p) => p.reposted ?? p).forEach((p) => change(p.id, () => p));
       page.ids = now.map((p) => p.id);
@@ -99,5 +105,5 @@ export function feed(path, nothing, { isOrdered = true } = {}) {
       await more('');
     }
   }
-  return { node: el('section', { 'aria-label': 'Posts' }, el('div', { class: 'marker' }, marker), list, foot), add, refresh };
+  return { node: el('section', { 'aria-label': 'Posts' }, el('div', { class: 'marker' }, marker), list, foot), list, next, add, refresh };
 }

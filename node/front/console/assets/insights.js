@@ -1,4 +1,4 @@
-// What the community does, in figures that the nodes count when they are asked.
+// Community statistics, which the nodes compute on request.
 
 import { el, many, number, table } from './dom.js';
 import { asOperator } from './api.js';
@@ -6,7 +6,7 @@ import { chart, plain } from './charts.js';
 
 const charts = {
   'Accounts': { active: 'active', sign_ups: 'new' },
-  'What they do': { posts: 'posts', replies: 'replies', likes: 'likes', follows: 'follows' },
+  'Activity': { posts: 'posts', replies: 'replies', likes: 'likes', follows: 'follows' },
 };
 const kinds = [['day', 'Days'], ['week', 'Weeks'], ['month', 'Months']];
 const recount = 2000; // milliseconds
@@ -16,7 +16,7 @@ export const community = () => [insights()];
 
 function insights() {
   const all = Object.keys(charts).map((title) => chart(title, [title, plain]));
-  const choices = el('div', { class: 'row spans', role: 'group', 'aria-label': 'Count by' }, kinds.map(([by, label]) => el('button', { type: 'button', onclick: () => choose(by) }, label)));
+  const choices = el('div', { class: 'row spans', role: 'group', 'aria-label': 'Group by' }, kinds.map(([by, label]) => el('button', { type: 'button', onclick: () => choose(by) }, label)));
   const note = el('p', { class: 'dim', role: 'status' });
   const grid = el('div', { class: 'charts', hidden: true }, all.map((c) => c.node));
   const tables = el('div', {});
@@ -33,7 +33,7 @@ function insights() {
       draw(all, figures);
       tables.replaceChildren(...lists(figures));
       const missing = figures.coverage.asked - figures.coverage.answered;
-      note.textContent = missing ? `${many(missing, 'partition')} of ${figures.coverage.asked} still to be counted…` : '';
+      note.textContent = missing ? `Waiting for ${missing} of ${many(figures.coverage.asked, 'partition')}…` : '';
       if (missing) timer = setTimeout(() => count(by), recount);
     } catch (error) {
       if (mine === turn) note.textContent = error.message;
@@ -66,8 +66,8 @@ function draw(all, figures) {
 function lists({ retention, tags, languages }) {
   const back = retention.map((n) => [n.week, number(n.sign_ups), n.active.map((a) => number(a)).join(' ')]);
   return [
-    el('section', { class: 'card' }, el('h2', {}, 'Newcomers who came back'), table('Newcomers', ['Week', 'Signed up', 'Active in that week and later ones'], back)),
-    tags.length > 0 && el('section', { class: 'card', id: 'busy-tags' }, el('h2', {}, 'Busiest hashtags'), table('Hashtags', ['Hashtag', 'Accounts', 'Posts'], tags.map((t) => [`#${t.tag}`, number(t.authors), number(t.posts)]))),
+    el('section', { class: 'card' }, el('h2', {}, 'Retention of new accounts'), table('Retention', ['Week', 'Signed up', 'Active in that week and each week after'], back)),
+    tags.length > 0 && el('section', { class: 'card', id: 'busy-tags' }, el('h2', {}, 'Top hashtags'), table('Hashtags', ['Hashtag', 'Accounts', 'Posts'], tags.map((t) => [`#${t.tag}`, number(t.authors), number(t.posts)]))),
     languages.length > 0 && el('section', { class: 'card' }, el('h2', {}, 'Languages'), table('Languages', ['Language', 'Accounts', 'Posts'], languages.map((l) => [l.language, number(l.authors), number(l.posts)]))),
   ].filter(Boolean);
 }

@@ -2,7 +2,8 @@
 
 import { byID, dialog, el } from './dom.js';
 import { viewer } from './api.js';
-import { perform, write } from './posts.js';
+import { write } from './composer.js';
+import { perform } from './posts.js';
 
 const places = { h: ['Home', 'home'], p: ['Public', 'public'], n: ['Notifications', 'notifications'], m: ['Mentions', 'mentions'], s: ['Settings', 'settings'], u: ['Your profile', 'me'] };
 
@@ -29,21 +30,21 @@ function seek() {
 
 const keys = {
   j: ['Next post', () => step(1)], k: ['Previous post', () => step(-1)],
-  o: ['Open the post', () => { const to = chosen()?.querySelector('.when, a[href*="/post/"], a'); if (to) location.hash = to.hash; }],
+  o: ['Open post', () => { const to = chosen()?.querySelector('.when, a[href*="/post/"], a'); if (to) location.hash = to.hash; }],
   r: ['Reply', onPost('reply')], l: ['Like', onPost('like')], b: ['Repost', onPost('repost')],
-  c: ['Write a post', () => viewer() && write('New post', { id: 'new' })],
+  c: ['New post', () => viewer() && write('New post', { id: 'new' })],
   '.': ['Show new posts', () => document.querySelector('.marker button:not([hidden])')?.click()],
   '/': ['Search', seek],
-  '?': ['This help', help],
+  '?': ['Show this help', help],
 };
 
 const isOff = () => localStorage.getItem('shortcuts') === 'off';
 
 export function help() {
   const on = el('input', { id: 'shortcuts', type: 'checkbox', checked: !isOff(), onchange: () => (on.checked ? localStorage.removeItem('shortcuts') : localStorage.setItem('shortcuts', 'off')) });
-  const rows = [...Object.entries(keys).map(([k, [what]]) => [k, what]), ...Object.entries(places).map(([k, [what]]) => [`g ${k}`, what]), ['Ctrl Enter', 'Send what you write']];
+  const rows = [...Object.entries(keys).map(([k, [what]]) => [k, what]), ...Object.entries(places).map(([k, [what]]) => [`g ${k}`, what]), ['Ctrl Enter', 'Send post']];
   dialog('Keyboard shortcuts', el('dl', { class: 'keys' }, rows.map(([k, what]) => el('div', {}, el('dt', {}, k.split(' ').map((each) => [el('kbd', {}, each), ' '])), el('dd', {}, what)))),
-    el('div', { class: 'row setting' }, el('label', { class: 'grow', for: on.id }, 'Use single keys'), on));
+    el('div', { class: 'row setting' }, el('label', { class: 'grow', for: on.id }, 'Enable single-key shortcuts'), on));
 }
 
 let isGoing = false; // after g, until the next key

@@ -1,9 +1,13 @@
-// The frame of the page. It selects the view for the location, and brings events to it.
+// The frame of the page: navigation, routing, and delivery of live events to the current view.
 
 import { age, button, byID, el, empty, icon, say } from './dom.js';
-import { get, isApart, logOut, part, remember, viewer } from './api.js';
+import { get, isApart, logOut, operatorToken, part, postingDefaults, remember, viewer } from './api.js';
+import { counters, recount } from './badges.js';
+import { about, community, loadCommunity, serverDetails, summary } from './community.js';
+import { write } from './composer.js';
 import { connect } from './stream.js';
-import { change, face, nameOf, person, keptViews, write } from './posts.js';
+import { change, keptViews } from './posts.js';
+import { face, nameOf, person } from './users.js';
 import { help, press } from './keys.js';
 import { search, trends } from './search.js';
 import { confirmation, reset, welcome } from './welcome.js';
@@ -14,75 +18,57 @@ import * as inbox from './inbox.js';
 import * as messages from './messages.js';
 
 const views = [
-  [/^\/?$/, welcome], [/^\/login$/, welcome], [/^\/menu$/, menu],
+  [/^\/?$/, welcome], [/^\/login$/, welcome], [/^\/menu$/, menu], [/^\/about$/, about],
   [/^\/join\/(.+)$/, welcome], [/^\/reset(?:\/(.+))?$/, reset], [/^\/confirm(?:\/(.+))?$/, confirmation],
   [/^\/bookmarks$/, timelines.bookmarks, true], [/^\/likes$/, timelines.likes, true],
-  [/^\/moderation(?:\/(open|resolved|log|filters|joining|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
+  [/^\/moderation(?:\/(open|resolved|log|filters|joining|community|user|post)(?:\/(.+))?)?$/, async (page, id) => (await import('./moderation.js')).moderation(page, id), true],
   [/^\/home$/, timelines.home, true], [/^\/public$/, timelines.everybody], [/^\/tag\/(.+)$/, timelines.tagged],
-  [/^\/mentions$/, timelines.mentions, true], [/^\/lists$/, timelines.lists, true], [/^\/list\/(.+)$/, timelines.list, true],
+  [/^\/tags$/, timelines.followedTags, true], [/^\/mentions$/, timelines.mentions, true], [/^\/lists$/, timelines.lists, true], [/^\/list\/(.+)$/, timelines.list, true],
   [/^\/post\/([^/]+)$/, threads.thread], [/^\/post\/([^/]+)\/likes$/, threads.likes], [/^\/post\/([^/]+)\/reposts$/, threads.reposts], [/^\/post\/([^/]+)\/history$/, threads.versions],
   [/^\/me$/, () => { location.replace(`#/user/${part(viewer().id)}`); return el('p'); }, true],
   [/^\/user\/([^/]+)$/, people.profile], [/^\/user\/([^/]+)\/(replies|common)$/, people.profile], [/^\/(following|followers|friends)\/(.+)$/, people.related],
   [/^\/blocked$/, people.blocked, true], [/^\/muted$/, people.muted, true],
   [/^\/search(?:\?(.*))?$/, search],
   [/^\/notifications$/, inbox.notifications, true], [/^\/channel\/(.+)$/, inbox.channel, true],
-  [/^\/messages$/, messages.conversations, true], [/^\/messages\/(.+)$/, messages.conversation, true],
+  [/^\/messages$/, messages.conversations, true], [/^\/messages\/post\/(.+)$/, messages.conversationOf, true], [/^\/messages\/(.+)$/, messages.conversation, true],
+  [/^\/scheduled$/, async () => (await import('./scheduled.js')).scheduled(), true], [/^\/filters$/, async () => (await import('./filters.js')).filters(), true],
   [/^\/jobs$/, async () => (await import('./jobs.js')).queues(), true], [/^\/jobs\/([^/]+)\/(waiting|leased|done|dead)$/, async (name, state) => (await import('./jobs.js')).queue(name, state), true],
   [/^\/jobs\/([^/]+)\/tokens$/, async (name) => (await import('./jobs.js')).tokens(name), true],
   [/^\/settings$/, async () => (await import('./settings.js')).settings(), true],
-  [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'This node shows it only at the address of its --admin.') : (await import('./operator.js')).operator(view))],
+  [/^\/cluster(?:\/(.*))?$/, async (view) => (isApart ? failed('Cluster', 'The cluster dashboard is only available at this node’s --admin address.') : (await import('./operator.js')).operator(view))],
 ];
 
-const always = 'always', never = 'never', loggedIn = 'in', loggedOut = 'out', staff = 'staff';
-const links = [ // those of the last column are shown on phones, the others in the menu there
+const always = () => true, loggedIn = viewer, loggedOut = () => !viewer(), staff = () => ['admin', 'moderator'].includes(viewer()?.role);
+const asksForCluster = () => !isApart && (serverDetails.areShown() || operatorToken.get() || location.hash.startsWith('#/cluster'));
+const links = [ // href, label, icon, when it is shown, whether phones have it in the bottom bar, unread counter
   ['#/home', 'Home', 'home', loggedIn, true], ['#/public', 'Public', 'public', loggedOut, true], ['#/search', 'Search', 'search', always, true],
-  ['#/notifications', 'Notifications', 'bell', loggedIn, true], ['#/messages', 'Messages', 'direct', loggedIn, true], ['#/channel/lobby', 'Channels', 'hash', loggedIn], ['#/lists', 'Lists', 'list', loggedIn],
-  ['#/bookmarks', 'Bookmarks', 'bookmark', loggedIn], ['#/moderation', 'Moderation', 'shield', staff], ['#/me', 'Profile', 'user', loggedIn], ['#/settings', 'Settings', 'settings', loggedIn], ['#/cluster', 'Cluster', 'cluster', isApart ? never : always], ['#/login', 'Log in', 'user', loggedOut, true],
+  ['#/notifications', 'Notifications', 'bell', loggedIn, true, counters.notifications], ['#/messages', 'Messages', 'direct', loggedIn, true, counters.messages],
+  ['#/channel/lobby', 'Channels', 'hash', loggedIn], ['#/lists', 'Lists', 'list', loggedIn], ['#/bookmarks', 'Bookmarks', 'bookmark', loggedIn],
+  ['#/moderation', 'Moderation', 'shield', staff, false, counters.moderation], ['#/me', 'Profile', 'user', loggedIn], ['#/settings', 'Settings', 'settings', loggedIn],
+  ['#/about', 'About', 'info', always], ['#/cluster', 'Cluster', 'cluster', asksForCluster], ['#/login', 'Log in', 'user', loggedOut, true],
 ];
-
-const counter = el('span', { class: 'badge', hidden: true });
-let unread = 0;
-
-function showUnread(n) {
-  unread = n;
-  counter.hidden = n === 0;
-  counter.textContent = n >= 100 ? '99+' : String(n);
-  counter.setAttribute('aria-label', `${n} unread`);
-  entitle();
-}
 
 function entitle() {
-  const heading = byID('main').querySelector('h1')?.textContent;
-  document.title = `${unread ? `(${unread}) ` : ''}${heading ? `${heading} · ` : ''}Grapevine`;
-}
-
-let asked = 0, answered = 0;
-
-// refreshUnread shows the count, unless the answer to a later call has come first.
-async function refreshUnread() {
-  const mine = ++asked;
-  const n = await inbox.unread().catch(() => {}); // refresh asks again
-  if (n === undefined || mine < answered) return;
-  answered = mine;
-  showUnread(n);
+  const heading = byID('main').querySelector('h1')?.textContent, unread = counters.notifications.count;
+  document.title = `${unread ? `(${unread}) ` : ''}${heading && heading !== community.name ? `${heading} · ` : ''}${community.name}`;
 }
 
 const isHere = (href) => location.hash === href || location.hash.startsWith(`${href.split('/', 2).join('/')}/`) || (href === '#/me' && location.hash === `#/user/${part(viewer()?.id ?? '')}`);
-const usable = () => links.filter(([, , , when]) => when === always || (when === staff && viewer()?.role) || when === (viewer() ? loggedIn : loggedOut));
-const entry = ([href, label, sign, , isFirst]) => el('a', { href, class: isFirst ? 'first' : undefined, title: label, 'aria-current': isHere(href) ? 'page' : undefined }, icon(sign), el('span', {}, label), label === 'Notifications' && counter);
+const usable = () => links.filter(([, , , isShown]) => isShown());
+const entry = ([href, label, sign, , isFirst, counter], place) => el('a', { href, class: isFirst && 'first', title: label, 'aria-current': isHere(href) && 'page' }, icon(sign), el('span', {}, label), counter?.badge(place));
 
 function drawNav() {
-  byID('nav').replaceChildren(...usable().map(entry),
-    viewer() ? el('button', { type: 'button', class: 'main new', title: 'Write a post (c)', onclick: () => write('New post', { id: 'new' }) }, icon('write'), el('span', {}, 'Write')) : '',
-    el('a', { href: '#/menu', class: 'first only', 'aria-current': isHere('#/menu') ? 'page' : undefined }, icon('menu'), el('span', {}, 'Menu')));
+  byID('nav').replaceChildren(...usable().map((link) => entry(link, 'nav')),
+    viewer() ? el('button', { type: 'button', class: 'main new', title: 'New post (c)', onclick: () => write('New post', { id: 'new' }) }, icon('write'), el('span', {}, 'New post')) : '',
+    el('a', { href: '#/menu', class: 'first only', 'aria-current': isHere('#/menu') && 'page' }, icon('menu'), el('span', {}, 'Menu'), staff() && counters.moderation.badge('bar')));
 }
 
-// menu has on phones what the side has elsewhere.
+// menu is the page with the links that do not fit in a phone's bottom bar.
 function menu() {
   const user = viewer();
   return el('div', {}, el('h1', {}, 'Menu'), user && el('div', { class: 'card row beside' }, face(user), el('div', { class: 'grow' }, person(user)), button('Log out', () => logOut())),
-    el('ul', { class: 'plain feed links' }, usable().filter(([, , , , isFirst]) => !isFirst).map((l) => el('li', {}, entry(l)))),
-    el('div', { class: 'row' }, button('Light or dark', changeTheme), button('Keyboard shortcuts', help), el('a', { class: 'button', href: '/docs' }, 'API')));
+    el('ul', { class: 'plain feed links' }, usable().filter(([, , , , isFirst]) => !isFirst).map((l) => el('li', {}, entry(l, 'menu')))),
+    el('div', { class: 'row' }, button('Switch theme', changeTheme), button('Keyboard shortcuts', help)));
 }
 
 let shown = {}, turn = 0;
@@ -92,9 +78,10 @@ function take(event, data) {
   if (event === 'state') {
     connection(data);
   } else if (event === 'notification') {
-    refreshUnread();
+    counters.notifications.refresh();
+    if (data.post?.visibility === 'direct') counters.messages.refresh();
     shown.onNotification?.(data);
-    if (!document.hidden && !shown.onNotification) say(`New notification from ${data.actors?.[0]?.display_name ?? 'somebody'}`);
+    if (!document.hidden && !shown.onNotification) say(inbox.sentence(data).join(''));
   } else if (event === 'message') {
     shown.onMessage?.(data);
   } else if (event === 'post' && shown.channels?.includes(data.channel)) {
@@ -123,12 +110,12 @@ const listen = () => wish({ token: localStorage.getItem('token'), seen: localSto
 // refresh brings the view up to date: counts, deletions, edits, and what is new.
 let isFresh = true, isAsked = false;
 async function refresh() {
-  isAsked = true; // also of the view that comes after one that is being refreshed
+  isAsked = true; // a refresh in progress runs once more
   if (document.hidden || !isFresh) return;
   isFresh = false;
   while (isAsked) {
     isAsked = false;
-    refreshUnread();
+    recount();
     await shown.refresh?.().catch(() => {}); // the next attempt may succeed, and the page says whether its node answers
     meanwhile.splice(0).forEach(([id, how]) => change(id, how));
   }
@@ -145,17 +132,17 @@ function hear(id, how) {
 const failed = (heading, ...why) => el('div', {}, el('h1', {}, heading), empty(why));
 
 async function view(path) {
-  const [pattern, draw, needs] = views.find(([p]) => p.test(path)) ?? [/^/, () => failed('There is no such page', el('a', { href: '#/' }, 'Go to the start'))];
+  const [pattern, draw, needs] = views.find(([p]) => p.test(path)) ?? [/^/, () => failed('Page not found', el('a', { href: '#/' }, 'Go to the home page'))];
   if (needs && !viewer()) return welcome();
   const args = path.match(pattern).slice(1).map((a) => (a === undefined ? undefined : pattern.source.includes('search') ? a : decode(a)));
   try {
     return await draw(...args);
   } catch (error) {
-    return failed(error.status === 404 ? 'Not found' : 'This cannot be shown now', `${error.message} `, button('Try again', () => show(), { class: 'quiet' }));
+    return failed(error.status === 404 ? 'Not found' : 'Could not load this page', `${error.message} `, button('Try again', () => show(), { class: 'quiet' }));
   }
 }
 
-// show brings the view of the location. One that Back returns to is as it was left.
+// show displays the view for the location. Back restores a view as it was left.
 async function show(from) {
   const mine = ++turn;
   const path = (location.hash || '#/').slice(1);
@@ -180,7 +167,7 @@ async function show(from) {
   keep(key, next);
   document.body.dataset.view = path.split(/[/?]/)[1];
   main.replaceChildren(next.node);
-  main.querySelector('.tabs [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); // phones do not have room for all
+  main.querySelector('.tabs [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' }); // the tabs may not fit
   next.shown?.();
   if (left) {
     scrollTo(0, left.top);
@@ -196,7 +183,7 @@ async function show(from) {
   dispatchEvent(new Event('shown'));
 }
 
-// keep remembers a view for Back, unless it ends when it is left.
+// keep remembers a view for Back, unless it must be closed on leaving.
 function keep(key, next) {
   keptViews.delete(key);
   if (!next.close) keptViews.set(key, next);
@@ -215,7 +202,7 @@ function drawAccount() {
   const user = viewer();
   byID('account').replaceChildren(...(user ? [el('a', { class: 'person row beside', href: '#/me', title: nameOf(user) }, face(user), el('span', { class: 'grow' }, el('strong', { dir: 'auto' }, nameOf(user)), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`))),
     button([icon('leave'), el('span', { class: 'visually-hidden' }, 'Log out')], () => logOut(), { class: 'quiet', title: 'Log out' })] : []));
-  byID('aside').replaceChildren(trends(), user ? people.suggestions(3) : '');
+  byID('discover').replaceChildren(trends(), user ? people.suggestions(3) : '');
 }
 
 const isDark = () => (localStorage.getItem('theme') ?? (matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light')) === 'dark';
@@ -224,7 +211,7 @@ function drawTheme() {
   const theme = localStorage.getItem('theme');
   if (theme) document.documentElement.dataset.theme = theme;
   byID('theme').replaceChildren(icon(isDark() ? 'light' : 'dark'));
-  for (const name of ['aria-label', 'title']) byID('theme').setAttribute(name, isDark() ? 'Use light colours' : 'Use dark colours');
+  for (const name of ['aria-label', 'title']) byID('theme').setAttribute(name, isDark() ? 'Switch to light theme' : 'Switch to dark theme');
 }
 
 function changeTheme() {
@@ -232,53 +219,72 @@ function changeTheme() {
   drawTheme();
 }
 
-async function drawNode() {
+// checkNode shows whether the server responds, and its name to readers who asked for it.
+async function checkNode() {
   if (document.hidden) return;
-  const pill = byID('node');
+  const pill = byID('node'), lost = byID('lost');
   try {
-    const health = await get(isApart ? '/healthz' : '/v1/cluster/health');
-    if (pill.matches('.failing') && pill.dataset.lost) refresh();
-    delete pill.dataset.lost;
-    pill.textContent = isApart ? '' : health.name ?? `node ${health.node.slice(-8)}`;
+    const isNamed = asksForCluster(), health = await get(isNamed ? '/v1/cluster/health' : '/healthz');
+    if (!lost.hidden) refresh();
+    lost.hidden = true;
+    pill.textContent = isNamed ? health.name ?? `node ${health.node.slice(-8)}` : '';
     pill.className = `pill ${health.status}`;
-    pill.title = `This page and its data come from node ${health.name ?? health.node} at ${location.host}, which calls itself ${health.status}`;
-    byID('lost').hidden = true;
+    pill.title = isNamed ? `This page is served by node ${health.name ?? health.node}. Status: ${health.status}` : '';
   } catch {
-    pill.dataset.lost = '';
-    pill.textContent = 'node out of reach';
-    pill.className = 'pill failing';
-    byID('lost').hidden = false;
+    pill.textContent = '';
+    lost.hidden = false;
   }
+}
+
+function drawCommunity() {
+  document.querySelector('.brand span').textContent = community.name;
+  document.querySelector('.brand').ariaLabel = `${community.name}, home`;
+  byID('about').replaceChildren(summary(community));
+  entitle();
+}
+
+// loadAccount reads what may have changed on another device.
+function loadAccount() {
+  const { id } = viewer() ?? {}, ignore = () => {}; // the stored values stay in use
+  if (!id) return;
+  get('/v1/sessions/current').then(({ user: now }) => { if (id === viewer()?.id && JSON.stringify(now) !== JSON.stringify(viewer())) remember(now); }, ignore);
+  get('/v1/users/me/posting-defaults').then((defaults) => { if (id === viewer()?.id) postingDefaults.set(defaults); }, ignore);
 }
 
 history.scrollRestoration = 'manual';
 let isBack = false;
 addEventListener('popstate', () => { isBack = history.state !== null; }); // a new place has no state yet
-addEventListener('hashchange', ({ newURL = location.href }) => { if (newURL === location.href) show(isBack ? 'history' : ''); }); // a later one may have come
+addEventListener('hashchange', ({ newURL = location.href }) => { if (newURL === location.href) show(isBack ? 'history' : ''); }); // skip an outdated event
 addEventListener('again', () => show());
-addEventListener('operator', () => { if (location.hash.startsWith('#/cluster')) show(); });
-addEventListener('unread', refreshUnread);
+addEventListener('operator', () => { drawNav(); if (location.hash.startsWith('#/cluster')) show(); });
+addEventListener('counted', entitle);
+addEventListener('stale', refresh);
+addEventListener('community', drawCommunity);
+addEventListener('details', () => { drawNav(); checkNode(); });
+addEventListener('scroll', () => shown.onScroll?.(), { passive: true });
 addEventListener('posted', ({ detail }) => (shown.onPosted ?? refresh)(detail));
 let user = viewer()?.id;
 addEventListener('account', () => {
   drawAccount();
-  refreshUnread();
+  recount();
   drawNav();
   if (viewer()?.id === user) return;
   user = viewer()?.id;
   keptViews.clear();
+  loadAccount();
   show();
 });
 addEventListener('keydown', press);
-addEventListener('visibilitychange', () => { drawNode(); refresh(); });
+addEventListener('visibilitychange', () => { checkNode(); refresh(); });
 document.querySelector('.skip').addEventListener('click', (event) => { event.preventDefault(); byID('main').focus(); });
 byID('theme').addEventListener('click', changeTheme);
 drawTheme();
-drawNode();
+checkNode();
 show();
 drawAccount();
-refreshUnread();
-if (viewer()) get('/v1/sessions/current').then(({ user: now }) => { if (now.id === viewer()?.id && now.role !== viewer().role) remember(now); }, () => {});
-setInterval(drawNode, 10000);
+recount();
+loadAccount();
+loadCommunity().then(drawCommunity);
+setInterval(checkNode, 10000);
 setInterval(refresh, 20000);
 setInterval(age, 10000);

@@ -1,11 +1,12 @@
-// Pictures, videos and sounds: how a post shows its own, and the tray where a writer attaches them.
+// Images, video and audio: galleries, the lightbox, and the composer's attachments.
 
-import { dialog, el, say } from './dom.js';
+import { button, dialog, el, icon, say } from './dom.js';
 import { call, part, upload } from './api.js';
+import { mediaKind } from './text.js';
 
 const most = 4;
-// Phones send pictures in a format that is named here, whatever they keep them in.
-export const pictureTypes = 'image/jpeg,image/png,image/gif,image/webp';
+// Phones convert photos to one of these formats when uploading.
+const pictureTypes = 'image/jpeg,image/png,image/gif,image/webp';
 const isPicture = (m) => m.type.startsWith('image/');
 
 const digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz#$%*+,-.:;=?@[]^_{|}~';
@@ -13,7 +14,7 @@ const value = (s) => [...s].reduce((n, c) => n * 83 + digits.indexOf(c), 0);
 const linear = (v) => (v <= 10 ? v / 255 / 12.92 : ((v / 255 + 0.055) / 1.055) ** 2.4);
 const shade = (v) => 255 * (v <= 0.0031308 ? v * 12.92 : 1.055 * v ** (1 / 2.4) - 0.055);
 
-// blur draws a BlurHash, which stands for a picture until that is there.
+// blur draws a BlurHash, the placeholder for an image that is loading.
 function blur(hash) {
   const side = 32, canvas = el('canvas', { width: side, height: side, 'aria-hidden': 'true' }), paper = canvas.getContext('2d'), dots = paper.createImageData(side, side);
   const columns = (value(hash[0]) % 9) + 1, greatest = (value(hash[1]) + 1) / 166;
@@ -33,18 +34,42 @@ function blur(hash) {
   return canvas;
 }
 
+const swipe = 50; // pixels
+
+// lightbox shows images in the whole window, starting at an index. Buttons, arrow keys and swipes move between them.
+export function lightbox(all, at = 0) {
+  const image = el('img', { class: 'whole' }), caption = el('p', { dir: 'auto' }), original = el('a', { target: '_blank' }, 'Open original');
+  const arrow = (label, by) => all.length > 1 && el('button', { type: 'button', class: by < 0 ? 'previous' : 'next', 'aria-label': label, onclick: () => go(by) }, icon('back'));
+  const stage = el('div', { class: 'stage' }, image, arrow('Previous image', -1), arrow('Next image', 1));
+  const d = dialog('Image', stage, el('div', { class: 'caption' }, caption, original));
+  function go(by) {
+    at = (at + by + all.length) % all.length;
+    image.src = original.href = all[at].url;
+    image.alt = caption.textContent = all[at].description ?? '';
+    if (all.length > 1) d.querySelector('h2').textContent = `Image ${at + 1} of ${all.length}`;
+  }
+  let from;
+  stage.addEventListener('touchstart', ({ touches }) => { from = touches.length === 1 && visualViewport.scale <= 1 ? touches[0].clientX : NaN; }, { passive: true });
+  stage.addEventListener('touchend', ({ changedTouches: [{ clientX }] }) => { if (Math.abs(from - clientX) > swipe) go(Math.sign(from - clientX)); });
+  d.addEventListener('keydown', ({ key }) => go({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0));
+  d.className = 'lightbox';
+  go(0);
+  return d;
+}
+
+// enlarge reads the images from the page, because morph keeps the old listeners when a post is edited.
 function enlarge(event) {
   if (event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
-  const { href, firstChild } = event.currentTarget, { alt } = firstChild;
-  dialog('Picture', el('img', { class: 'whole', src: href, alt }), alt && el('p', { dir: 'auto' }, alt)).classList.add('wide');
+  const links = [...event.currentTarget.parentElement.querySelectorAll('.picture')];
+  lightbox(links.map((a) => ({ url: a.href, description: a.firstChild.alt })), links.indexOf(event.currentTarget));
 }
 
-const picture = (m) => el('a', { class: 'picture', href: m.url, target: '_blank', onclick: enlarge },
-  el('img', { src: m.preview_url, alt: m.description, title: m.description || false, width: m.width, height: m.height, loading: 'lazy' }),
-  m.blurhash && m.type === 'image/jpeg' && blur(m.blurhash)); // others may be transparent
+const picture = (m) => el('a', { class: 'picture', href: m.url, target: '_blank', 'aria-label': m.description ? undefined : 'Image', onclick: enlarge },
+  el('img', { src: m.preview_url, alt: m.description ?? '', title: m.description || false, width: m.width, height: m.height, loading: 'lazy' }),
+  m.blurhash && m.type === 'image/jpeg' && blur(m.blurhash)); // other formats may be transparent
 
-// A video has its place on the page before it loads.
+// Width and height reserve a video's space before it loads.
 const player = (m) => el(m.type.startsWith('video/') ? 'video' : 'audio', {
   src: m.url, controls: true, poster: m.preview_url ?? false, width: m.width ?? false, height: m.height ?? false,
   preload: 'metadata', 'aria-label': m.description || false, title: m.description || false,
@@ -53,23 +78,25 @@ const player = (m) => el(m.type.startsWith('video/') ? 'video' : 'audio', {
 // gallery shows the media of a post.
 export const gallery = (all) => all?.length > 0 && el('div', { class: `media of${all.length}` }, all.map((m) => (isPicture(m) ? picture(m) : player(m))));
 
-// tray returns an element in which media are attached to what is written in box, beginning with
-// some that are there already. It calls changed when there are others.
+// thumbnails shows small previews, for use inside a link.
+export const thumbnails = (all) => all?.length > 0 && el('span', { class: `thumbnails of${all.length}` },
+  all.map((m) => (m.preview_url ? el('img', { src: m.preview_url, alt: m.description || mediaKind(m), loading: 'lazy' }) : el('span', { class: 'pill' }, mediaKind(m)))));
+
+// tray returns the attachments of the text area box, starting with begun. It calls changed after each change.
 export function tray(id, box, begun, changed) {
   const items = new Map(); // by the element of each
   const list = el('ul', { class: 'plain' });
   const input = el('input', { id: `${id}-files`, type: 'file', accept: `${pictureTypes},image/avif,.heic,video/*,audio/*`, multiple: true, class: 'visually-hidden', onchange() { take(input.files); input.value = ''; } });
-  const node = el('div', { class: 'tray' }, list, el('label', { for: input.id, class: 'button' }, 'Add pictures'), input);
+  const node = el('div', { class: 'tray' }, list, el('label', { for: input.id, class: 'button' }, 'Add images, video or audio'), input);
 
   function show(item, m) {
     item.media = m;
-    const description = el('input', { type: 'text', 'aria-label': 'Description', placeholder: 'Describe it for those who cannot see it', maxlength: 1500, dir: 'auto', value: m.description, onchange() {
-      item.ready = call('PATCH', `/v1/media/${part(m.id)}`, { description: description.value }).then((now) => { item.media = now; changed(); });
-      item.ready.catch((error) => say(error.message, true));
+    const description = el('input', { type: 'text', 'aria-label': 'Alt text', placeholder: m.type.startsWith('audio/') ? 'Describe this for people who are deaf or hard of hearing' : 'Alt text: describe this for people who cannot see it', maxlength: 1500, dir: 'auto', value: m.description, oninput() {
+      item.media = { ...m, description: description.value, isEdited: true };
     } });
-    item.row.replaceChildren(m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, m.type), description, remover(item));
+    item.row.replaceChildren(m.preview_url ? el('img', { src: m.preview_url, alt: '' }) : el('span', { class: 'dim' }, mediaKind(m)), description, remover(item));
   }
-  const remover = (item) => el('button', { type: 'button', class: 'quiet', 'aria-label': 'Remove', onclick() {
+  const remover = (item) => el('button', { type: 'button', class: 'quiet', 'aria-label': 'Remove attachment', onclick() {
     item.row.remove();
     items.delete(item.row);
     changed();
@@ -82,7 +109,7 @@ export function tray(id, box, begun, changed) {
   }
   function take(files) {
     for (const file of files) {
-      if (items.size === most) return void say(`A post has at most ${most} pictures`, true);
+      if (items.size === most) return void say(`You can attach up to ${most} images, or one video or audio file`, true);
       const item = add(), progress = el('progress', { max: 1, value: 0, 'aria-label': file.name });
       item.row.append(progress, el('span', { class: 'grow dim', dir: 'auto' }, file.name), remover(item));
       changed();
@@ -108,7 +135,28 @@ export function tray(id, box, begun, changed) {
     drop: (ids) => items.forEach(({ media }, row) => { if (ids.includes(media?.id) && items.delete(row)) row.remove(); }),
     all: () => [...items.values()].map((item) => item.media).filter(Boolean),
     isEmpty: () => items.size === 0,
-    // ready waits for uploads, and fails if one does.
-    ready: () => Promise.all([...items.values()].map((item) => item.ready)),
+    // ready finishes the uploads and saves their alt texts.
+    ready: () => Promise.all([...items.values()].map(async (item) => {
+      await item.ready;
+      if (item.media.isEdited) await call('PATCH', `/v1/media/${part(item.media.id)}`, { description: item.media.description });
+    })),
   };
+}
+
+// imageField shows an image, with buttons that replace or remove it at path right away. current returns its
+// URL, or true if there is one that cannot be shown. changed is awaited before the field is redrawn.
+export function imageField(label, name, path, current, changed) {
+  const shown = el('span', { class: `sample ${name}` });
+  const finish = async (what) => { await changed(); redraw(); say(`${label} ${what}`); };
+  const file = el('input', { id: `${name}-file`, type: 'file', accept: pictureTypes, class: 'visually-hidden', 'aria-label': `Upload ${label.toLowerCase()}`, onchange() {
+    if (file.files[0]) upload(path, file.files[0], null, 'PUT').then(() => finish('updated')).catch((error) => say(error.message, true)).finally(() => { file.value = ''; });
+  } });
+  const remove = button('Remove', async () => { await call('DELETE', path); await finish('removed'); }, { class: 'quiet', 'aria-label': `Remove ${label.toLowerCase()}` });
+  function redraw() {
+    const src = current();
+    shown.replaceChildren(src && src !== true ? el('img', { src, alt: `Current ${label.toLowerCase()}` }) : '');
+    remove.hidden = !src;
+  }
+  redraw();
+  return Object.assign(el('div', { class: 'field image' }, el('span', { class: 'label' }, label), el('div', { class: 'row' }, shown, el('label', { for: file.id, class: 'button' }, 'Upload…'), file, remove)), { redraw });
 }

@@ -1,9 +1,14 @@
-// Conversations: the direct posts that the same people write to one another.
+// Conversations: direct messages, grouped by their participants.
 
-import { again, ago, button, el, empty, form, icon, takeOut } from './dom.js';
+import { again, ago, button, el, form, icon, takeOut } from './dom.js';
 import { get, newKey, part, post, viewer, whoIs } from './api.js';
-import { face, gist, meetAuthors, nameOf, readersOf, rich, write } from './posts.js';
+import { counters } from './badges.js';
+import { write } from './composer.js';
 import { endless } from './feed.js';
+import { gallery } from './media.js';
+import { meetAuthors } from './posts.js';
+import { filteredBy, gist, readersOf, rich, warning } from './text.js';
+import { face, nameOf } from './users.js';
 
 const path = (id) => `/v1/conversations/${part(id)}`;
 const others = (c) => c.people.map(nameOf).join(', ');
@@ -18,7 +23,7 @@ function item(c) {
 
 export function conversations() {
   const list = el('ul', { class: 'plain feed' });
-  const { foot, loaded } = endless('/v1/conversations', list, 'No messages yet. Write to somebody: only those you mention will see it.', (items) => list.append(...items.map(item)));
+  const { foot, loaded } = endless('/v1/conversations', list, 'No messages yet. Only the people you mention can see a direct message.', (items) => list.append(...items.map(item)));
   async function refresh() {
     await loaded;
     const { items } = await get('/v1/conversations');
@@ -33,7 +38,17 @@ export function conversations() {
 
 const message = (p, ofMany) => el('div', { class: `said${p.author === viewer().id ? ' mine' : ''}`, 'data-id': p.id },
   p.author !== viewer().id && face(whoIs(p.author)),
-  el('div', {}, el('p', { class: 'text', dir: 'auto' }, gist(p) === p.text ? rich(p.text, p.entities ?? []) : el('a', { href: `#/post/${part(p.id)}` }, gist(p))), el('span', { class: 'dim' }, ofMany && p.author !== viewer().id && `${nameOf(whoIs(p.author))} · `, el('a', { class: 'dim', href: `#/post/${part(p.id)}` }, ago(p.created_at)))));
+  el('div', {}, warning(p) || filteredBy(p, 'warn') ? el('p', { class: 'text', dir: 'auto' }, el('a', { href: `#/post/${part(p.id)}` }, gist(p))) : [p.text && el('p', { class: 'text', dir: 'auto' }, rich(p.text, p.entities ?? [])), gallery(p.media)],
+    el('span', { class: 'dim' }, ofMany && p.author !== viewer().id && `${nameOf(whoIs(p.author))} · `, el('a', { class: 'dim', href: `#/post/${part(p.id)}` }, ago(p.created_at)))));
+
+// conversationOf opens the conversation that contains a direct message.
+export async function conversationOf(id) {
+  const [p, { items }] = await Promise.all([get(`/v1/posts/${part(id)}`), get('/v1/conversations?limit=100')]);
+  const people = readersOf(p).sort().join();
+  const found = items.find((c) => c.last_post.id === id || c.people.map((u) => u.id).sort().join() === people);
+  location.replace(found ? `#/messages/${part(found.id)}` : `#/post/${part(id)}`);
+  return el('p');
+}
 
 export async function conversation(id) {
   const list = el('div', { class: 'card messages', role: 'log', tabindex: '0', 'aria-label': 'Messages' });
@@ -53,11 +68,11 @@ export async function conversation(id) {
     } else {
       if (fresh.length) list.append(...fresh.map(draw));
       if (fresh.length) list.scrollTop = list.scrollHeight;
-      if (page.items[0] && page.items[0].id !== newest?.id && !document.hidden) await post(`${path(id)}/read`);
+      if (page.items[0] && page.items[0].id !== newest?.id && !document.hidden) await post(`${path(id)}/read`).then(counters.messages.refresh);
       newest = page.items[0];
     }
     if (cursor || !earlier.isConnected) {
-      earlier.replaceChildren(page.next ? button('Show earlier ones', () => load(page.next), { class: 'quiet' }) : '');
+      earlier.replaceChildren(page.next ? button('Load older messages', () => load(page.next), { class: 'quiet' }) : '');
       list.prepend(earlier);
     }
   }

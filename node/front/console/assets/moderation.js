@@ -1,102 +1,150 @@
-// The moderators' pages: what waits for them, what they did, and the rules of the community.
+// The moderators' pages: reports, accounts, filters, registrations, the community's details and the audit log.
 
-import { again, ago, ask, button, choice, el, form, input, say, submit, values } from './dom.js';
+import { again, ago, area, ask, button, choice, copyButton, editor, el, empty, form, input, many, say, secret, submit, tabs, values } from './dom.js';
 import { call, get, meet, newKey, part, post, put, send, viewer, whoIs } from './api.js';
+import { counters } from './badges.js';
+import { loadCommunity } from './community.js';
 import { endless } from './feed.js';
+import { imageField, lightbox } from './media.js';
+import { roles, standings } from './users.js';
 
 const base = '/v1/moderation';
-const labels = { warn: 'Write to the owner', remove: 'Remove the post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete the account', approve: 'Approve', dismiss: 'Dismiss' };
-const effects = { silence: 'Only its followers will see what it does.', suspend: 'Its log-ins end, and all that it has is hidden until it is restored.', remove: 'It cannot be brought back.', delete: 'It cannot be brought back.' };
+const labels = { warn: 'Warn', remove: 'Remove post', mark_sensitive: 'Mark as sensitive', silence: 'Silence', suspend: 'Suspend', restore: 'Restore', delete: 'Delete account', approve: 'Approve', dismiss: 'Dismiss' };
+const effects = {
+  silence: 'Only followers will see this account’s posts.', suspend: 'The account is logged out, and its profile and posts are hidden until you restore it.',
+  remove: 'This cannot be undone.', delete: 'This cannot be undone.',
+};
 
-// actions returns buttons that ask for a reason, and then act on {user}, {post} or {report}.
-const actions = (on, names) => el('div', { class: 'row answers' }, names.map((action) => button(labels[action], () => {
-  const key = newKey();
-  ask(labels[action], async (why) => {
-    await post(`${base}/actions`, { ...on, ...why, action }, key);
-    say('Done');
-    again();
-  }, el('p', {}, effects[action]), input('Reason', 'reason', { maxlength: 2000, required: !['restore', 'approve', 'dismiss'].includes(action) }, 'The owner is told why, and not by whom'));
-}, { 'data-action': action })));
+// actions returns buttons that ask for a reason, and then act on {user}, {post} or {report}. renamed overrides labels.
+const actions = (on, names, renamed) => el('div', { class: 'row answers' }, names.map((action) => {
+  const title = renamed?.[action] ?? labels[action], required = !['restore', 'approve', 'dismiss'].includes(action);
+  return button(title, () => {
+    const key = newKey();
+    ask({ title, about: on }, async (why) => {
+      await post(`${base}/actions`, { ...on, ...why, action }, key);
+      say('Done');
+      counters.moderation.refresh();
+      again();
+    }, el('p', {}, effects[action]), area(required ? 'Reason' : 'Reason (optional)', 'reason', { maxlength: 2000, required }, 'If the user is notified, they see the reason but not your name.'));
+  }, { 'data-action': action });
+}));
 
 const account = (id, name) => el('a', { href: `#/moderation/user/${part(id)}`, dir: 'ltr' }, `@${name}`);
-const words = (text, name = 'p') => text && el(name, { class: 'text', dir: 'auto' }, text);
-const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ': ', el('strong', {}, a.action.replace('_', ' ')), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
+const words = (text, name = 'p', label = '') => text && el(name, { class: 'text', dir: 'auto' }, label && el('span', { class: 'dim' }, `${label}: `), text);
 
-// file returns a button that loads a picture, video or sound with the moderator's token, which a link
-// would not send, and shows it in its place.
-function file(path, i) {
-  const show = button(`Show file ${i + 1}`, async () => {
-    const blob = await (await send('GET', path)).blob();
-    const src = URL.createObjectURL(blob);
-    show.replaceWith(blob.type.startsWith('image/') ? el('img', { class: 'evidence', src, alt: `File ${i + 1}` }) : el('video', { class: 'evidence', src, controls: true }));
-  });
-  return show;
+const logged = {
+  warn: 'warned', remove: 'removed a post by', mark_sensitive: 'marked as sensitive a post by', silence: 'silenced', suspend: 'suspended', restore: 'restored', delete: 'deleted', approve: 'approved',
+  dismiss: 'dismissed a report about', role: 'changed the role of', reset: 'created a password reset link for', settings: 'changed the registration settings', community: 'edited the community’s details',
+  add_filter: 'added a filter', remove_filter: 'removed a filter', invite: 'created an invite', end_invite: 'revoked an invite',
+};
+const deed = (a) => [a.moderator_name ? `@${a.moderator_name}` : 'The operator', ' ', el('strong', {}, logged[a.action] ?? a.action), ' ', a.user && account(a.user, a.username), ' ', el('span', { class: 'dim' }, ago(a.created_at)), words(a.reason)];
+
+// load fetches a file with the moderator's token, which an img element would not send.
+async function load(path) {
+  const blob = await (await send('GET', path)).blob();
+  return { type: blob.type, url: URL.createObjectURL(blob) };
 }
 
-const reviewed = (p) => [el('a', { class: 'dim', href: `#/moderation/post/${part(p.id)}` }, ago(p.created_at)), words(p.content_warning), words(p.text, 'blockquote'), el('div', { class: 'row' }, p.media?.map((m, i) => file(m.url, i)))];
+// attachment shows a file's thumbnail. A click opens the image, or plays the video or audio.
+function attachment(path) {
+  const open = button('Loading…', async () => {
+    const { type, url } = await load(path);
+    if (type.startsWith('image/')) lightbox([{ url }]).addEventListener('close', () => URL.revokeObjectURL(url));
+    else open.replaceWith(el(type.startsWith('audio/') ? 'audio' : 'video', { class: 'evidence', src: url, controls: true }));
+  }, { class: 'attachment' });
+  load(path.replace(/original$/, 'preview')).then(
+    ({ url }) => open.replaceChildren(el('img', { class: 'evidence', src: url, alt: 'Attachment', onload: () => URL.revokeObjectURL(url) })),
+    () => open.replaceChildren('Play video or audio'), // these may have no thumbnail
+  );
+  return open;
+}
+const attachments = (paths) => el('div', { class: 'row' }, paths?.map(attachment));
 
+const reviewed = (p) => [el('a', { class: 'dim', href: `#/moderation/post/${part(p.id)}` }, ago(p.created_at)), words(p.content_warning, 'p', 'Content warning'), words(p.text, 'blockquote'), attachments(p.media?.map((m) => m.url))];
+
+// kinds has each kind of report's title, the labels of its reason and comment, its actions, and their own names.
 const kinds = {
-  report: ['Report', 'warn', 'silence', 'suspend', 'dismiss'], held: ['Post to approve', 'approve', 'dismiss', 'suspend'],
-  sign_up: ['Sign-up', 'approve', 'delete'], appeal: ['Appeal', 'restore', 'warn', 'dismiss'],
+  report: ['Report', 'Reason', 'Comment', ['warn', 'silence', 'suspend', 'dismiss']],
+  held: ['Post awaiting approval', 'Held because', 'Comment', ['approve', 'dismiss', 'suspend'], { dismiss: 'Reject' }],
+  sign_up: ['Sign-up awaiting approval', 'Reason for joining', 'Reason for joining', ['approve', 'delete'], { delete: 'Reject' }],
+  appeal: ['Appeal', 'Decision', 'Appeal', ['restore', 'warn', 'dismiss'], { dismiss: 'Reject' }],
 };
 
 function report(r) {
-  const [kind, ...names] = kinds[r.kind];
-  return [el('span', { class: 'pill' }, kind), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `by @${whoIs(r.reporter).username} · `, ago(r.created_at)),
-    words(r.reason), words(r.comment), words(r.text, 'blockquote'),
-    el('div', { class: 'row' }, r.post && el('a', { href: `#/moderation/post/${part(r.post)}` }, 'The post'), r.media?.map(file)),
-    r.outcome ? deed(r.outcome) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names)];
+  const [title, reason, comment, names, renamed] = kinds[r.kind];
+  return [el('span', { class: 'pill' }, title), ' ', account(r.user, r.username), ' ', el('span', { class: 'dim' }, r.reporter && `reported by @${whoIs(r.reporter).username} · `, ago(r.created_at)),
+    words(r.reason, 'p', reason), words(r.comment, 'p', comment), words(r.text, 'blockquote'), attachments(r.media),
+    r.post && el('p', {}, el('a', { href: `#/moderation/post/${part(r.post)}` }, 'View post')),
+    r.outcome ? el('div', {}, deed(r.outcome)) : actions({ report: r.id }, r.kind === 'report' && r.post ? ['remove', 'mark_sensitive', ...names] : names, renamed)];
 }
 
 function listed(path, nothing, draw) {
   const list = el('ul', { class: 'plain feed' });
   const { foot } = endless(`${base}/${path}`, list, nothing, async (items, _, { shards }) => {
-    if (shards?.answered < shards?.asked) say('Some nodes do not answer: the list is not complete', true);
+    if (shards?.answered < shards?.asked) say('Some servers did not respond, so this list may be incomplete', true);
     await meet(items.map((item) => item.reporter));
     list.append(...items.map((item) => el('li', { class: 'item' }, draw(item))));
   });
   return el('section', {}, list, foot);
 }
 
-const removable = (path, ...what) => el('div', { class: 'row beside' }, el('div', { class: 'grow text' }, what), button('Remove', async () => { await put(`${base}/${path}`, false); again(); }));
+const removable = (path, label, what, more) => el('div', { class: 'row' }, el('div', { class: 'grow text' }, what), more, button(label, async () => { await put(`${base}/${path}`, false); again(); }));
 const card = (id, act, label, ...fields) => form({ class: 'card', id, 'aria-label': label }, async (f) => { await act(values(f)); again(); }, fields, submit(label));
 const count = (label, name, value, min, max, help) => input(label, name, { type: 'number', value, min, max }, help);
 const isAdmin = () => viewer().role === 'admin';
 
 const pages = {
-  open: () => listed('reports', 'Nothing waits.', report),
-  resolved: () => listed('reports?state=resolved', 'Nothing was resolved yet.', report),
-  log: () => listed('log', 'Nothing was done yet.', deed),
-  filters: () => [card('filter', (f) => post(`${base}/filters`, f), 'Add', input('Words or an address', 'phrase', { maxlength: 100 }), choice('Posts with them are', 'action', { hold: 'held for review', block: 'refused' })),
-    listed('filters', 'Nothing is kept out.', (f) => removable(`filters/${f.id}`, el('span', { class: 'pill' }, f.action), ' ', f.phrase))],
+  open: () => listed('reports', 'No open reports.', report),
+  resolved: () => listed('reports?state=resolved', 'No resolved reports.', report),
+  log: () => listed('log', 'No moderation actions yet.', deed),
+  filters: () => [card('filter', (f) => post(`${base}/filters`, f), 'Add filter', input('Phrase or domain', 'phrase', { maxlength: 100 }), choice('Posts that contain it are', 'action', { hold: 'Held for review', block: 'Blocked' })),
+    listed('filters', 'No filters.', (f) => removable(`filters/${f.id}`, 'Remove', [el('span', { class: 'pill' }, f.action === 'hold' ? 'Held for review' : 'Blocked'), ' ', f.phrase]))],
   async joining() {
     const s = await get(`${base}/settings`);
-    return [isAdmin() && card('rules', (f) => call('PATCH', `${base}/settings`, f).then(() => say('Saved')), 'Save',
-      choice('Who may sign up', 'sign_up', { open: 'Everybody', approval: 'Those who are approved or invited', invite: 'Those who are invited', closed: 'Nobody' }, s.sign_up),
-      count('Days for which an account is new', 'newcomer_days', s.newcomer_days, 0, 365, 'From its first post. Meanwhile its links are held for review.'), count('Posts a day of a new account', 'newcomer_posts', s.newcomer_posts, 1, 1000)),
-    card('invite', (f) => post(`${base}/invites`, { max_uses: f.uses, expires_at: new Date(Date.now() + f.days * 864e5) }), 'Make an invitation', count('People to invite', 'uses', 1, 1, 1000), count('Good for days', 'days', 7, 1, 365)),
-    listed('invites', 'There is no invitation.', (i) => removable(`invites/${i.code}`, el('code', {}, location.origin + i.url), ` ${i.uses} of ${i.max_uses} used, until ${new Date(i.expires_at).toLocaleDateString()}`))];
+    return [isAdmin() && editor({ class: 'card', id: 'rules', 'aria-label': 'Registrations' }, (f) => call('PATCH', `${base}/settings`, values(f)),
+      choice('Who can sign up', 'sign_up', { open: 'Anyone', approval: 'Approval or invite required', invite: 'Invite only', closed: 'No one' }, s.sign_up),
+      count('Days an account counts as new', 'newcomer_days', s.newcomer_days, 0, 365, 'Counted from its first post. Posts with links from new accounts are held for review.'), count('Daily post limit for new accounts', 'newcomer_posts', s.newcomer_posts, 1, 1000)),
+    card('invite', (f) => post(`${base}/invites`, { max_uses: f.uses, expires_at: new Date(Date.now() + f.days * 864e5) }), 'Create invite', count('Maximum number of uses', 'uses', 1, 1, 1000), count('Days until it expires', 'days', 7, 1, 365)),
+    listed('invites', 'No invites.', (i) => removable(`invites/${i.code}`, 'Revoke',
+      [el('code', {}, location.origin + i.url), el('span', { class: 'dim line' }, `${i.uses} of ${many(i.max_uses, 'use')} · expires ${new Date(i.expires_at).toLocaleDateString()}`)], copyButton(location.origin + i.url)))];
+  },
+  async community() {
+    if (!isAdmin()) return empty('Only admins can edit the community’s details.');
+    let c = await loadCommunity();
+    await meet([c.contact_user]);
+    return editor({ class: 'card', id: 'details', 'aria-label': 'Community' }, async (f) => {
+      const { rules, contact_user: user, ...rest } = Object.fromEntries(new FormData(f));
+      await call('PATCH', '/v1/community', { ...rest, contact_user: user.trim().replace(/^@?(?=.)/, '@'), rules: rules.split('\n').map((rule) => rule.trim()).filter(Boolean) });
+      await loadCommunity();
+    }, input('Name', 'name', { value: c.name, maxlength: 64 }),
+    area('Description', 'description', { value: c.description, maxlength: 5000 }, 'Shown to visitors and in apps. The first paragraph is used as a summary.'),
+    area('Rules, one per line', 'rules', { value: c.rules.join('\n') }, 'Shown at sign-up and on the About page.'),
+    input('Contact email', 'contact', { value: c.contact, maxlength: 254, required: false }),
+    input('Contact account', 'contact_user', { value: c.contact_user && `@${whoIs(c.contact_user).username}`, placeholder: '@username', maxlength: 64, required: false }),
+    imageField('Cover image', 'picture', '/v1/community/picture', () => c.picture?.preview_url, async () => { c = await loadCommunity(); }));
   },
   async user(ref) {
-    const find = form({ class: 'card', 'aria-label': 'Find an account' }, (f) => { location.hash = `#/moderation/user/@${part(values(f).user.replace('@', ''))}`; }, input('Username', 'user'), submit('Find'));
+    const find = form({ class: 'card', 'aria-label': 'Find an account' }, (f) => { location.hash = `#/moderation/user/@${part(values(f).user.replace('@', ''))}`; }, input('Username', 'user'), submit('Find account'));
     if (!ref) return find;
     const u = await get(`${base}/users/${part(ref)}`);
-    const link = el('p', { role: 'status' });
-    const reset = (label, query) => button(label, async () => link.replaceChildren('For its owner alone, good for a day: ', el('code', {}, location.origin + (await post(`${base}/users/${u.id}/reset${query}`)).url)));
-    return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', el('span', { class: 'pill failing' }, u.standing)), words(u.bio),
-      actions({ user: u.id }, u.standing === 'pending' ? ['approve', 'delete'] : ['warn', u.standing ? 'restore' : 'silence', 'suspend', 'delete']),
-      el('div', { class: 'row answers' }, reset('Reset the password', ''), isAdmin() && reset('Reset it and two-factor', '?two_factor=true')), link),
-    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && card('role', (f) => call('PUT', `/v1/users/${u.id}/role`, f).then(() => say('Saved')), 'Save', choice('Role', 'role', { member: 'Member', moderator: 'Moderator', admin: 'Admin' }, u.role)), find,
-    listed(`users/${u.id}/posts`, 'There are no posts.', (p) => reviewed(p.reposted ?? p))];
+    const link = el('div', { role: 'status' });
+    const reset = (label, query) => button(label, async () => link.replaceChildren(el('p', {}, 'Send this link to the account’s owner only. It is valid for 24 hours.'), secret(location.origin + (await post(`${base}/users/${u.id}/reset${query}`)).url)));
+    return [el('section', { class: 'card' }, el('h2', {}, el('a', { href: `#/user/${u.id}` }, `@${u.username}`), ' ', el('span', { class: 'pill failing' }, standings[u.standing])), words(u.bio),
+      u.standing === 'pending' ? actions({ user: u.id }, ['approve', 'delete'], { delete: 'Reject' }) : actions({ user: u.id }, ['warn', u.standing ? 'restore' : 'silence', 'suspend', 'delete']),
+      el('div', { class: 'row answers' }, reset('Reset password', ''), isAdmin() && reset('Reset password and two-factor', '?two_factor=true')), link),
+    isAdmin() && (u.role !== 'admin' || u.id === viewer().id) && editor({ class: 'card', id: 'role', 'aria-label': 'Role' }, (f) => call('PUT', `/v1/users/${u.id}/role`, values(f)), choice('Role', 'role', roles, u.role)), find,
+    listed(`users/${u.id}/posts`, 'No posts.', (p) => reviewed(p.reposted ?? p))];
   },
   async post(id) {
     const p = await get(`/v1/posts/${part(id)}`).catch((error) => { if (error.status !== 404) throw error; });
-    if (!p) return el('p', { class: 'empty' }, 'The post is gone.');
+    if (!p) return empty('This post is no longer available.');
     const author = await get(`${base}/users/${p.author}`);
-    return el('section', { class: 'card' }, account(p.author, author.username), ' ', !author.standing && el('a', { href: `#/post/${part(id)}` }, 'In its thread'), ' ', reviewed(p), actions({ post: id }, ['remove', p.sensitive ? 'restore' : 'mark_sensitive', 'warn']));
+    return el('section', { class: 'card' }, account(p.author, author.username), ' ', !author.standing && el('a', { href: `#/post/${part(id)}` }, 'View thread'), ' ', reviewed(p),
+      actions({ post: id }, ['remove', p.sensitive ? 'restore' : 'mark_sensitive', 'warn'], { restore: 'Unmark as sensitive' }));
   },
 };
-const tabs = { open: 'Open', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', joining: 'Joining', log: 'Log' };
 
-export const moderation = async (page = 'open', id) => el('div', {}, el('h1', {}, 'Moderation'),
-  el('nav', { class: 'tabs', 'aria-label': 'Moderation' }, Object.entries(tabs).map(([name, label]) => el('a', { href: `#/moderation/${name}`, 'aria-current': name === page && 'page' }, label))), await pages[page](id));
+export async function moderation(page = 'open', id) {
+  const titles = { open: 'Reports', resolved: 'Resolved', user: 'Accounts', filters: 'Filters', joining: 'Registrations', ...(isAdmin() && { community: 'Community' }), log: 'Audit log' };
+  return el('div', { class: 'moderation' }, el('h1', {}, 'Moderation'), tabs('Moderation', Object.entries(titles).map(([name, label]) => [`#/moderation/${name}`, label]), `#/moderation/${page}`), await pages[page](id));
+}

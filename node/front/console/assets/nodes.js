@@ -1,4 +1,4 @@
-// All nodes beside one another, and each by itself.
+// The table of nodes, and each node's page.
 
 import { bytes, el, empty, many, number, table } from './dom.js';
 import { byName, called, isUp } from './copies.js';
@@ -29,20 +29,20 @@ function estimated(e, inFlight) {
     el('span', { title: all }, two(percent(e.head_room.least), e.head_room.limit))];
 }
 
-const placeOf = (m) => (m.edge ? 'edge node' : m.ring_state || 'no');
+const placeOf = (m) => (m.edge ? 'edge node' : m.ring_state || 'not in the ring');
 
 export function nodes(o) {
   const rows = byName(o.nodes).map((n) => {
     const name = two(linkTo(n), n.member.self ? 'serves this page' : n.member.http || 'no HTTP address');
     const place = two(placeOf(n.member), n.member.zone || 'no zone');
-    if (!isUp(n)) return [name, el('span', { class: 'pill failing' }, 'no answer'), place, ...Array(9).fill('–')];
+    if (!isUp(n)) return [name, el('span', { class: 'pill failing' }, 'unreachable'), place, ...Array(9).fill('–')];
     const { load: l, health: h } = n;
     return [name, el('span', { class: `pill ${h.status}` }, h.status), place, two(number(h.partitions.caught_up), `of ${number(h.partitions.owned)}`), ...estimated(h.load, l.requests.in_flight),
       two(number(l.waiting.fanout_changes + l.waiting.search_changes), 'changes'), two(bytes(l.disk.used_bytes), `${bytes(l.disk.free_bytes)} free`), mean(l.disk.sync_s, l.disk.syncs),
-      bytes(l.process.memory_bytes), two(`${number(h.stability.log_entries)} writes`, many(h.stability.marks, 'mark')), h.version];
+      bytes(l.process.memory_bytes), two(`${number(h.stability.log_entries)} writes`, many(h.stability.marks, 'tombstone')), h.version];
   });
-  return [el('section', { class: 'card' }, el('h2', {}, 'Nodes'), table('Nodes', ['Node', 'Health', 'Ring', 'Caught up', 'Requests', 'Response', 'Head-room', 'Lag', 'Disk', 'Mean sync', 'Memory', 'Log', 'Version'], rows)),
-    el('section', { class: 'card' }, el('h2', {}, 'Round trips and clocks'), matrix(o)), hot(o)];
+  return [el('section', { class: 'card' }, el('h2', {}, 'Nodes'), table('Nodes', ['Node', 'Health', 'Ring', 'Caught up', 'Requests', 'Latency', 'Headroom', 'Backlog', 'Disk', 'Mean sync', 'Memory', 'Log', 'Version'], rows)),
+    el('section', { class: 'card' }, el('h2', {}, 'Round-trip times and clock offsets'), matrix(o)), hot(o)];
 }
 
 function matrix(o) {
@@ -50,19 +50,19 @@ function matrix(o) {
     if (n === other) return '·';
     const link = n.links?.links.find((l) => l.to === other.member.id);
     if (!link) return '–';
-    if (!link.answers) return el('span', { class: 'wrong', title: link.error ?? '' }, 'no answer');
+    if (!link.answers) return el('span', { class: 'wrong', title: link.error ?? '' }, 'unreachable');
     return `${number(link.rtt_ms, 2)} ms${Math.abs(link.clock_offset_ms) > 50 ? `, clock ${number(link.clock_offset_ms)} ms` : ''}`;
   };
   const all = byName(o.nodes);
-  return table('Round-trip time from a row to a column', ['From \\ to', ...all.map(called)], all.map((n) => [called(n), ...all.map((other) => to(n, other))]));
+  return table('Round-trip times between nodes', ['From \\ to', ...all.map(called)], all.map((n) => [called(n), ...all.map((other) => to(n, other))]));
 }
 
 function hot(o) {
   const rows = o.nodes.filter(isUp).flatMap((n) => n.load.hot.keys.slice(0, 5).map((k) => [called(n), k.kind, el('code', {}, k.owner), number(k.partition), number(k.writes)]));
-  return el('section', { class: 'card' }, el('h2', {}, 'Hot keys of the last minute'), rows.length ? table('Hot keys', ['Node', 'Kind', 'Owner', 'Partition', 'Writes'], rows) : el('p', { class: 'dim' }, 'Nothing was written.'));
+  return el('section', { class: 'card' }, el('h2', {}, 'Hot keys in the last minute'), rows.length ? table('Hot keys', ['Node', 'Kind', 'Owner', 'Partition', 'Writes'], rows) : el('p', { class: 'dim' }, 'No writes.'));
 }
 
-// oneNode has all about one node: what it is, what it did, and what it saw.
+// oneNode shows one node's details, charts and events.
 export const oneNode = (id) => [(o) => facts(o, id), panel(['requests_per_s', 'failed_per_s', 'p99_ms', 'cpu_cores', 'memory_bytes', 'disk_used_bytes'], id), happened(id)];
 
 function uptime(seconds) {
@@ -72,18 +72,18 @@ function uptime(seconds) {
 
 function facts(o, id) {
   const n = o.nodes.find((x) => x.member.id === id);
-  if (!n) return empty('No node of this cluster has this id. It may have left.');
+  if (!n) return empty('No node has this ID. It may have left the cluster.');
   const { member: m, health: h, load: l } = n, page = pageOf(n);
   const rows = [
-    ['Address', m.http || 'not known', m.self ? 'serves this page' : page && el('a', { href: page }, 'Open its console')],
-    ['Between nodes', `${m.p2p || 'not known'}, gossip ${m.gossip || 'not known'}`],
-    ['In the ring', [placeOf(m), m.zone && `zone ${m.zone}`, !m.edge && `weight ${m.weight}`].filter(Boolean).join(', ')],
-    h && ['Version', h.version], h && ['Runs for', uptime(h.uptime_s)],
+    ['Address', m.http || 'unknown', m.self ? 'serves this page' : page && el('a', { href: page }, 'Open its console')],
+    ['Peer address', `${m.p2p || 'unknown'}, gossip ${m.gossip || 'unknown'}`],
+    ['Ring', [placeOf(m), m.zone && `zone ${m.zone}`, !m.edge && `weight ${m.weight}`].filter(Boolean).join(', ')],
+    h && ['Version', h.version], h && ['Uptime', uptime(h.uptime_s)],
     h && ['Partitions', `${number(h.partitions.caught_up)} of ${number(h.partitions.owned)} caught up`],
     l && ['Disk', `${bytes(l.disk.used_bytes)} used, ${bytes(l.disk.free_bytes)} free`],
-    ['Id', el('code', {}, m.id)],
+    ['ID', el('code', {}, m.id)],
   ].filter(Boolean);
-  return el('section', { class: 'card', id: 'facts' }, el('div', { class: 'row' }, el('h2', { class: 'grow' }, called(n)), el('span', { class: `pill ${h?.status ?? 'failing'}` }, h?.status ?? 'no answer')),
+  return el('section', { class: 'card', id: 'facts' }, el('div', { class: 'row' }, el('h2', { class: 'grow' }, called(n)), el('span', { class: `pill ${h?.status ?? 'failing'}` }, h?.status ?? 'unreachable')),
     !h && el('p', { class: 'wrong' }, n.error), h?.problems.length > 0 && el('ul', {}, h.problems.map((p) => el('li', { class: 'wrong' }, p.what))),
     el('dl', { class: 'facts' }, rows.map(([what, value, more]) => el('div', {}, el('dt', {}, what), el('dd', {}, value, more && [' · ', more])))));
 }

@@ -1,33 +1,52 @@
-// What a member says to the moderators, and what they and the system say to a member.
+// Reports and appeals to the moderators, and their notices to a member.
 
-import { again, ago, ask, button, el, input, say } from './dom.js';
+import { ago, area, ask, button, el, input, say } from './dom.js';
 import { get, part, post, put } from './api.js';
+import { gist } from './text.js';
 
 // report asks why a post or an account is reported: about is {post} or {user}.
-export const report = (about) => ask('Report', async (why) => {
+export const report = (about) => ask({ title: about.post ? 'Report post' : 'Report account', verb: 'Submit report', about }, async (why) => {
   await post('/v1/reports', { ...about, ...why });
-  say('The moderators will look at it');
-}, el('p', { class: 'dim' }, 'Moderators see what you report. The account does not learn who did.'),
-input('Reason', 'reason', { maxlength: 500, placeholder: 'Spam, harassment, …' }), input('What else they should know', 'comment', { maxlength: 2000, required: false }));
+  say('Report sent to the moderators');
+}, el('p', { class: 'dim' }, 'Only moderators see your report. The account is not told who reported it.'),
+input('Reason', 'reason', { maxlength: 500, placeholder: 'Spam, harassment, …' }), area('Additional comments', 'comment', { maxlength: 2000 }));
 
-export const appeal = (of) => ask('Answer', async ({ text }) => {
+export const appeal = (of) => ask({ title: 'Appeal', verb: 'Submit appeal', about: of.action ?? of.username }, async ({ text }) => {
   await post('/v1/appeals', { ...of, text });
-  say('The moderators will read it');
-}, input('Your answer', 'text', { maxlength: 2000 }, 'You can answer once'));
+  say('Appeal sent to the moderators');
+}, area('Why should this decision be changed?', 'text', { maxlength: 2000, required: true }, 'You can appeal a decision only once.'));
 
-const against = {
-  warn: 'A moderator writes to you', remove: 'A post of yours was removed', mark_sensitive: 'A post of yours was marked as sensitive',
-  silence: 'Only your followers see what you do', suspend: 'Your account was suspended', reset: 'A moderator gave out a way into your account',
+const appealable = {
+  warn: 'You received a warning from a moderator', remove: 'A moderator removed your post', mark_sensitive: 'A moderator marked your post as sensitive',
+  silence: 'Your account was silenced: only your followers see your posts', suspend: 'Your account was suspended', reset: 'A moderator created a password reset link for your account',
 };
-const others = { restore: 'What a moderator did was taken back', approve: 'What you waited for was approved', dismiss: 'What you asked for was declined' };
 
-const notice = (n) => el('section', { class: 'card told' },
-  el('h2', {}, against[n.action] ?? others[n.action] ?? 'You have another name', ' ', el('span', { class: 'dim' }, ago(n.at))),
-  el('p', { class: 'text', dir: 'auto' }, n.kind === 'renamed' ? `When parts of the network met again, @${n.old_username} turned out to belong to an earlier account. You are @${n.new_username} now; log in with that name.` : n.reason),
-  el('div', { class: 'row' }, button('Understood', async () => { await put(`/v1/users/me/notices/${part(n.id)}`, false); again(); }),
-    against[n.action] && button('Answer', () => appeal({ action: n.id })), n.post && n.action !== 'remove' && el('a', { href: `#/post/${part(n.post)}` }, 'See the post')));
+function title(n) {
+  if (n.kind === 'renamed') return 'Your username has changed';
+  return appealable[n.action] ?? {
+    restore: n.post ? 'Your post is no longer marked as sensitive' : 'Your account was restored',
+    approve: n.post ? 'Your post was approved' : 'Your account was approved',
+    dismiss: n.excerpt ? 'Your post was not approved' : 'Your appeal was rejected',
+  }[n.action] ?? 'Notice from the moderators';
+}
 
-// notices returns a box that fills with those of the viewer.
+// subject quotes the post that a notice is about.
+function subject(n) {
+  const box = el('div'), quote = (text) => el('blockquote', { class: 'text short', dir: 'auto' }, text);
+  if (n.excerpt) box.append(quote(n.excerpt));
+  else if (n.post) get(`/v1/posts/${part(n.post)}`).then((p) => box.append(quote(gist(p)), el('p', {}, el('a', { href: `#/post/${part(p.id)}` }, 'View post'))), () => {}); // it may be deleted
+  return box;
+}
+
+function notice(n) {
+  const why = n.kind === 'renamed' ? `Someone else registered @${n.old_username} first, during a network outage. You are now @${n.new_username}. Use this name to log in.` : n.reason && `Reason: ${n.reason}`;
+  const node = el('section', { class: 'card told' }, el('h2', {}, title(n), ' ', el('span', { class: 'dim' }, ago(n.at))), subject(n), el('p', { class: 'text', dir: 'auto' }, why),
+    el('div', { class: 'row' }, button('Dismiss', async () => { await put(`/v1/users/me/notices/${part(n.id)}`, false); node.remove(); }),
+      appealable[n.action] && button('Appeal', () => appeal({ action: n.id }))));
+  return node;
+}
+
+// notices returns a box that loads the viewer's notices.
 export function notices() {
   const box = el('div');
   get('/v1/users/me').then((user) => box.append(...(user.notices ?? []).map(notice)), () => {});

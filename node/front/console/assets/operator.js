@@ -14,8 +14,8 @@ import { community } from './insights.js';
 const pace = 2000, patience = 10000; // milliseconds
 const tabs = [['', 'Overview'], ['nodes', 'Nodes'], ['partitions', 'Partitions'], ['traffic', 'Traffic'], ['community', 'Community'], ['explain', 'Explorer']];
 
-// views has the parts of each view, from top to bottom: a function draws anew with each
-// overview, and an object is told of it. A part may have a query for what it needs besides.
+// views has the parts of each view, from top to bottom: a function is redrawn with each
+// overview, and an object's show is called with it. A part's query adds parameters to the request.
 const views = {
   '': overview,
   nodes: () => [nodes],
@@ -32,7 +32,7 @@ export function operator(view = '') {
   const verdict = el('p', { id: 'verdict', role: 'status' });
   const lost = el('div', { id: 'lost-node', role: 'alert' });
   const body = el('div', { id: 'operator' });
-  const node = el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, 'Cluster'), verdict, button([icon('leave'), el('span', {}, 'Forget the token')], () => { operatorToken.set(''); dispatchEvent(new Event('hashchange')); }, { class: 'quiet forget', title: 'Forget the token' })),
+  const node = el('div', {}, el('div', { class: 'row title' }, el('h1', { class: 'grow' }, 'Cluster'), verdict, button([icon('leave'), el('span', {}, 'Forget token')], () => { operatorToken.set(''); dispatchEvent(new Event('hashchange')); }, { class: 'quiet forget', title: 'Forget token' })),
     el('nav', { class: 'tabs', 'aria-label': 'Cluster' }, tabs.map(([to, label]) => el('a', { href: `#/cluster${to && '/'}${to}`, 'aria-current': to === name || (to === 'nodes' && id) ? 'page' : undefined }, label))), lost, body);
   return { node, channels: [], close: follow((views[name] ?? overview)(id && decodeURIComponent(id)), { body, verdict, lost }) };
 }
@@ -40,10 +40,10 @@ export function operator(view = '') {
 function askForToken() {
   const input = el('input', { id: 'operator-token', type: 'password', required: true, autocomplete: 'off' });
   const wrong = el('p', { class: 'wrong', role: 'alert' });
-  const send = el('button', { type: 'submit', class: 'main' }, 'Look into the cluster');
+  const send = el('button', { type: 'submit', class: 'main' }, 'Open dashboard');
   const form = el('form', { class: 'card narrow', 'aria-label': 'Operator token' }, el('h1', {}, 'Cluster'),
-    el('p', {}, 'For those who run it: the nodes, their load, what is wrong and what to do.'),
-    field('Operator token', input, 'Printed by grapevine token. The tabs of this page share it, and it is gone when the last of them is closed.'), wrong, send);
+    el('p', {}, 'The operator dashboard shows nodes, load, problems and how to fix them.'),
+    field('Operator token', input, 'Run “grapevine token” to print it. Your browser forgets it when you close the last tab of this site.'), wrong, send);
   form.addEventListener('submit', guard(send, async () => {
     operatorToken.set(input.value.trim());
     try {
@@ -57,11 +57,11 @@ function askForToken() {
   return form;
 }
 
-// follow keeps the parts of a view up to date, and returns what ends that.
+// follow keeps the parts of a view up to date, and returns a function that stops it.
 function follow(parts, { body, verdict, lost }) {
   const drawn = parts.map((part) => (typeof part === 'function' ? el('div', {}) : part.node));
   body.replaceChildren(...drawn);
-  if (typeof parts[0] === 'function') drawn[0].append(empty('Asking all nodes…'));
+  if (typeof parts[0] === 'function') drawn[0].append(empty('Loading…'));
   const query = parts.find((part) => part.query)?.query;
   let timer, last, heard, closed = false;
   const draw = (o) => parts.forEach((part, i) => (typeof part === 'function' ? morph(drawn[i], el('div', {}, part(o))) : part.show?.(o)));
@@ -94,17 +94,17 @@ function follow(parts, { body, verdict, lost }) {
 }
 
 // within fails if an answer takes too long, as from a node that is cut off from here.
-const within = (answer) => Promise.race([answer, new Promise((_, fail) => { setTimeout(() => fail(new Error('The node does not answer.')), patience); })]);
+const within = (answer) => Promise.race([answer, new Promise((_, fail) => { setTimeout(() => fail(new Error('The request timed out.')), patience); })]);
 
-// miss says that nothing is known any more, and where else to look.
+// miss marks the data as stale, and links to other nodes.
 function miss(error, last, heard, { body, verdict, lost }) {
-  setText(verdict, 'Not known: no answer', 'pill failing');
+  setText(verdict, 'Unknown: no response', 'pill failing');
   body.classList.add('old');
   if (lost.childElementCount) return; // said already
   const others = (last?.nodes ?? []).filter((n) => n.health && !n.member.self && pageOf(n));
-  lost.append(el('div', { class: 'card bad' }, el('p', {}, el('strong', {}, last ? `${called(last.nodes.find((n) => n.member.self))}, which serves this page, does not answer.` : 'This node does not answer.'),
-    ` ${last ? `What is below was so at ${heard.toLocaleTimeString()}.` : error.message} The page goes on by itself when the node is back.`),
-  others.length > 0 && el('p', {}, 'Look from another node: ', others.map((n, i) => [i > 0 && ', ', el('a', { href: pageOf(n) }, called(n))]))));
+  lost.append(el('div', { class: 'card bad' }, el('p', {}, el('strong', {}, last ? `${called(last.nodes.find((n) => n.member.self))}, which serves this page, is not responding.` : 'This node is not responding.'),
+    ` ${last ? `The data below is from ${heard.toLocaleTimeString()}.` : error.message} This page will reconnect automatically.`),
+  others.length > 0 && el('p', {}, 'Open another node: ', others.map((n, i) => [i > 0 && ', ', el('a', { href: pageOf(n) }, called(n))]))));
 }
 
 // setText does not set unchanged text again, because a screen reader would repeat it.
@@ -115,5 +115,5 @@ function setText(node, text, kind) {
 
 function judge(verdict, o) {
   const n = o.problems.length;
-  setText(verdict, n ? `Not well: ${many(n, 'problem')}` : 'All is well', n ? 'pill failing' : 'pill ok');
+  setText(verdict, n ? `Unhealthy: ${many(n, 'problem')}` : 'Healthy', n ? 'pill failing' : 'pill ok');
 }

@@ -1,4 +1,4 @@
-// The one look: what is wrong, how much there is to do, and who does it.
+// The cluster overview: problems, load and nodes.
 
 import { bytes, commands, el, many, number, table } from './dom.js';
 import { byName, called, copies, isUp } from './copies.js';
@@ -22,20 +22,20 @@ function tiles(o) {
   const fullest = up.toSorted((a, b) => a.load.disk.free_bytes - b.load.disk.free_bytes)[0];
   const rate = (of, digits) => (slowest ? number(sum(measured, of), digits) : '…');
   return el('div', { class: 'tiles' },
-    tile('Nodes', `${up.length} of ${o.nodes.length}`, 'answer'),
+    tile('Nodes', `${up.length} of ${o.nodes.length}`, 'responding'),
     tile('Requests', rate((n) => n.rates.requests_per_s, 1), 'per second'),
     tile('Errors', rate((n) => n.rates.failed_per_s, 2), 'per second'),
-    tile('99 % are done in', slowest ? time(slowest.rates.p99_ms) : '…', slowest?.rates.p99_ms > 0 && up.length > 1 && `on the slowest, ${called(slowest)}`),
+    tile('p99 latency', slowest ? time(slowest.rates.p99_ms) : '…', slowest?.rates.p99_ms > 0 && up.length > 1 && `on ${called(slowest)}, the slowest node`),
     tile('Disk', bytes(sum(up, (n) => n.load.disk.used_bytes)), fullest && `${bytes(fullest.load.disk.free_bytes)} free${up.length > 1 ? ` on ${called(fullest)}` : ''}`),
-    tile('Waiting', number(sum(up, (n) => n.load.waiting.fanout_changes + n.load.waiting.search_changes)), 'changes, for fan-out and search'));
+    tile('Backlog', number(sum(up, (n) => n.load.waiting.fanout_changes + n.load.waiting.search_changes)), 'changes to fan out and index'));
 }
 
 function problemList(o) {
-  if (o.well) return el('p', { class: 'card good' }, 'All is well: every node answers and none complains.');
+  if (o.well) return el('p', { class: 'card good' }, 'All nodes are up and report no problems.');
   return el('section', { 'aria-label': 'Problems', id: 'problems' }, o.problems.map((p) => el('article', { class: 'card bad' },
     el('h2', {}, el('span', { class: `pill ${p.severity}` }, p.severity), ` ${p.what}`),
-    p.follows && el('ul', {}, p.follows.map((f) => el('li', {}, `so that ${f}`))),
-    el('p', {}, el('strong', {}, 'To do: '), commands(p.do)))));
+    p.follows && el('ul', {}, p.follows.map((f) => el('li', {}, `Effect: ${f}`))),
+    el('p', {}, el('strong', {}, 'How to fix: '), commands(p.do)))));
 }
 
 // machines lists the nodes with what differs between them.
@@ -44,13 +44,13 @@ function machines(o) {
     const place = o.ring.members.find((m) => m.id === n.member.id);
     const name = el('span', { class: 'row beside' }, el('span', { class: `swatch c${o.nodes.indexOf(n) % 8}`, 'aria-hidden': 'true' }), linkTo(n));
     const owns = n.member.edge ? 'edge node' : place ? `${number(place.owned)} of ${number(o.ring.partitions)}` : '–';
-    if (!isUp(n)) return [name, el('span', { class: 'pill failing' }, 'no answer'), owns, '–', '–', '–', '–'];
+    if (!isUp(n)) return [name, el('span', { class: 'pill failing' }, 'unreachable'), owns, '–', '–', '–', '–'];
     const { disk } = n.load, { rates } = n;
     return [name, el('span', { class: `pill ${n.health.status}` }, n.health.status), owns,
       rates ? number(rates.requests_per_s, 1) : '…', rates ? number(rates.failed_per_s, 2) : '…', rates ? time(rates.p99_ms) : '…',
       el('span', { class: 'row beside' }, el('meter', { min: 0, max: 1, high: 0.85, low: 0.85, optimum: 0, value: disk.used_bytes / (disk.used_bytes + disk.free_bytes || 1), 'aria-label': `Disk of ${called(n)}` }), bytes(disk.used_bytes))];
   });
-  return el('section', { class: 'card', id: 'machines' }, el('h2', {}, 'Nodes'), table('Nodes', ['Node', 'Health', 'Partitions', 'Requests /s', 'Errors /s', '99 % done in', 'Disk'], rows));
+  return el('section', { class: 'card', id: 'machines' }, el('h2', {}, 'Nodes'), table('Nodes', ['Node', 'Health', 'Partitions', 'Requests/s', 'Errors/s', 'p99 latency', 'Disk'], rows));
 }
 
 function restarts(o) {
@@ -62,13 +62,13 @@ function restarts(o) {
 function transfers(o) {
   const rows = answering(o).flatMap((n) => {
     const c = n.health.partitions;
-    return [c.coming > 0 && [called(n), 'takes over', el('progress', { value: c.coming_caught_up, max: c.coming, 'aria-label': `${c.coming_caught_up} of ${c.coming}` }), `${c.coming_caught_up} of ${c.coming} partitions`],
-      ...n.health.transfers.map((t) => [called(n), `copies partition ${t.partition} from ${called(o.nodes.find((m) => m.member.id === t.from) ?? { member: { short: t.from.slice(-8) } })}`, '', `${number(t.rows)} rows, ${bytes(t.bytes)}`]),
-      n.health.kept.hints > 0 && [called(n), 'keeps writes for absent owners', '', `${many(n.health.kept.hints, 'partition')}, ${bytes(n.health.kept.hint_bytes)}`],
-      n.health.kept.moved > 0 && [called(n), 'keeps what moved away', '', `${many(n.health.kept.moved, 'partition')}, ${bytes(n.health.kept.moved_bytes)}`]].filter(Boolean);
+    return [c.coming > 0 && [called(n), 'Taking over partitions', el('progress', { value: c.coming_caught_up, max: c.coming, 'aria-label': `${c.coming_caught_up} of ${c.coming}` }), `${c.coming_caught_up} of ${c.coming} partitions`],
+      ...n.health.transfers.map((t) => [called(n), `Copying partition ${t.partition} from ${called(o.nodes.find((m) => m.member.id === t.from) ?? { member: { short: t.from.slice(-8) } })}`, '', `${number(t.rows)} rows, ${bytes(t.bytes)}`]),
+      n.health.kept.hints > 0 && [called(n), 'Holding hinted writes for offline replicas', '', `${many(n.health.kept.hints, 'partition')}, ${bytes(n.health.kept.hint_bytes)}`],
+      n.health.kept.moved > 0 && [called(n), 'Keeping data of moved partitions', '', `${many(n.health.kept.moved, 'partition')}, ${bytes(n.health.kept.moved_bytes)}`]].filter(Boolean);
   });
-  if (!rows.length && !o.under_way.length) return el('p', { class: 'dim' }, 'Nothing is on its way between the nodes.');
-  return el('section', { class: 'card' }, el('h2', {}, 'On its way'),
+  if (!rows.length && !o.under_way.length) return el('p', { class: 'dim' }, 'No transfers in progress.');
+  return el('section', { class: 'card' }, el('h2', {}, 'Transfers'),
     o.under_way.length > 0 && el('ul', {}, o.under_way.map((text) => el('li', {}, text))),
-    rows.length > 0 && table('On its way', ['Node', 'What', 'Progress', 'How much'], rows));
+    rows.length > 0 && table('Transfers', ['Node', 'Activity', 'Progress', 'Size'], rows));
 }

@@ -1,4 +1,4 @@
-// The copies of each partition, those that differ or lack something first.
+// Each partition's replicas, inconsistent and incomplete ones first.
 
 import { button, bytes, el, number, table } from './dom.js';
 import { called } from './copies.js';
@@ -17,7 +17,7 @@ export function partitions() {
   };
   const more = button('Show all partitions', () => {
     all = !all;
-    more.textContent = all ? 'Show only what needs a look' : 'Show all partitions';
+    more.textContent = all ? 'Show only problems' : 'Show all partitions';
     return again();
   }, { id: 'all' });
   const sumUp = button('Compare all rows', () => { digest = true; return again(); }, { id: 'sum-up' });
@@ -35,8 +35,8 @@ function list(o, all) {
   const apart = rows.filter((r) => !r.same).length, behind = rows.filter((r) => r.whole < r.owners.length).length, summed = rows.some((r) => r.summed);
   const rank = (r) => (r.same ? 0 : -2) - (r.whole < r.owners.length ? 1 : 0);
   const shown = rows.filter((r) => all || rank(r) < 0).sort((a, b) => rank(a) - rank(b) || a.id - b.id);
-  return el('section', { class: 'card' }, el('h2', {}, `${apart ? `${apart} of ${rows.length} partitions differ among the owners that answer` : 'All owners that answer are equal'}${summed ? `, row by row, at ${new Date(o.at).toLocaleTimeString()}` : ''}`),
-    el('p', { class: 'dim' }, `${behind ? `${behind} partitions lack a whole copy. ` : ''}${number(rows.reduce((n, r) => n + r.rows, 0))} rows, ${bytes(rows.reduce((n, r) => n + r.bytes, 0))}, in ${rows.length} partitions. Owners that hold the same writes have equal vectors; while writes come they differ for moments. Comparing all rows has every node read all it holds.`),
-    shown.length > 0 && table('Partitions', ['Partition', 'Owners', 'Copies', 'Whole', 'Digest', 'Rows', 'Bytes', 'Log'], shown.map((r) => [String(r.id), r.owners.map((n) => called(o.nodes[n])).join(', '),
-      el('span', { class: r.same ? 'ok' : 'wrong' }, r.same ? 'equal' : 'differ'), `${r.whole} of ${r.owners.length}`, r.digest, number(r.rows), bytes(r.bytes), number(r.log)])));
+  return el('section', { class: 'card' }, el('h2', {}, `${apart ? `${apart} of ${rows.length} partitions differ between reachable replicas` : 'All reachable replicas are in sync'}${summed ? ` (all rows compared at ${new Date(o.at).toLocaleTimeString()})` : ''}`),
+    el('p', { class: 'dim' }, `${behind ? `${behind} partitions are under-replicated. ` : ''}${number(rows.reduce((n, r) => n + r.rows, 0))} rows, ${bytes(rows.reduce((n, r) => n + r.bytes, 0))}, in ${rows.length} partitions. Replicas are compared by version vector, and may differ briefly during writes. “Compare all rows” makes every node read all of its data.`),
+    shown.length > 0 && table('Partitions', ['Partition', 'Replicas', 'State', 'Caught up', 'Digest', 'Rows', 'Bytes', 'Log'], shown.map((r) => [String(r.id), r.owners.map((n) => called(o.nodes[n])).join(', '),
+      el('span', { class: r.same ? 'ok' : 'wrong' }, r.same ? 'in sync' : 'out of sync'), `${r.whole} of ${r.owners.length}`, r.digest, number(r.rows), bytes(r.bytes), number(r.log)])));
 }

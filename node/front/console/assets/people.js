@@ -1,9 +1,12 @@
-// Accounts: profiles, how they stand to the reader, and lists of them.
+// Profiles, relationships, and lists of accounts.
 
-import { again, button, el, empty, icon, many, number, say } from './dom.js';
+import { again, button, el, empty, many, number, say } from './dom.js';
 import { get, learn, part, post, put, viewer } from './api.js';
 import { report } from './notices.js';
-import { card as postCard, face, meetAuthors, nameOf, person, picture, pictures, rich } from './posts.js';
+import { menu } from './menus.js';
+import { card as postCard, meetAuthors } from './posts.js';
+import { rich } from './text.js';
+import { face, nameOf, person, picture, pictures, roles, standings } from './users.js';
 import { endless, feed } from './feed.js';
 
 export const userItem = (u) => el('div', { class: 'row beside grow' }, face(u), el('div', {}, person(u), u.bio && el('p', { class: 'dim bio short', dir: 'auto' }, u.bio)));
@@ -17,7 +20,7 @@ export function people(path, nothing, act) {
   return el('section', {}, list, foot);
 }
 
-// toggler returns a button that puts the viewer into a relation to a user, or ends it.
+// toggler returns a button that follows, mutes or blocks a user, or undoes that.
 function toggler(user, relation, is, labels) {
   const label = () => [labels[Number(is)], el('span', { class: 'visually-hidden' }, ` @${user.username}`)];
   const b = button(label(), async () => {
@@ -27,7 +30,7 @@ function toggler(user, relation, is, labels) {
   });
   return b;
 }
-const followButton = (user) => toggler(user, 'following', false, user.locked ? ['Ask to follow', 'Withdraw'] : ['Follow', 'Unfollow']);
+const followButton = (user) => toggler(user, 'following', false, user.locked ? ['Request to follow', 'Cancel request'] : ['Follow', 'Unfollow']);
 
 // friendship returns the buttons that answer a friend request, and calls done when one has.
 export function friendship(user, done) {
@@ -37,7 +40,7 @@ export function friendship(user, done) {
     button('Decline', async () => { await put(`${base}/${part(user.id)}`, false); say('Declined'); done(); }));
 }
 
-// approval is friendship for a request to follow.
+// approval does the same for a follow request.
 export function approval(user, done) {
   const answer = (label, is) => button(label, async () => { await put(`/v1/users/me/follow-requests/${part(user.id)}`, is); say(`${label}d`); done(); }, { class: is && 'main' });
   return el('div', { class: 'row answers' }, answer('Approve', true), answer('Decline', false));
@@ -51,23 +54,23 @@ async function relations(user) {
     const act = (label, path, on, attributes) => button(label, async () => { await put(`${base}/${path}/${part(user.id)}`, on); await draw(); }, attributes);
     const isOn = r.following || r.follow_requested;
     const friend = r.friends ? act('Remove friend', 'friends', false)
-      : r.requested ? act('Withdraw friend request', 'friends', false)
+      : r.requested ? act('Cancel friend request', 'friends', false)
         : r.asked ? friendship(user, draw)
           : button('Add friend', async () => { await post(`${base}/friends`, { friend: user.id }); await draw(); });
     box.replaceChildren(
-      act(r.following ? 'Unfollow' : r.follow_requested ? 'Withdraw request' : user.locked ? 'Ask to follow' : 'Follow', 'following', !isOn, { class: isOn ? '' : 'main', id: 'follow' }),
+      act(r.following ? 'Unfollow' : r.follow_requested ? 'Cancel request' : user.locked ? 'Request to follow' : 'Follow', 'following', !isOn, { class: isOn ? '' : 'main', id: 'follow' }),
       friend,
-      el('details', { class: 'menu' }, el('summary', { class: 'act', title: 'More' }, icon('more'), el('span', { class: 'visually-hidden' }, 'More')), el('div', {},
-        el('a', { href: `#/user/${part(user.id)}/common` }, 'Followers in common'),
-        r.followed_by && act('Remove from followers', 'followers', false),
+      menu(
+        el('a', { href: `#/user/${part(user.id)}/common` }, 'Mutual followers'),
+        r.followed_by && act('Remove follower', 'followers', false),
         button('Report', () => report({ user: user.id })), viewer().role && el('a', { href: `#/moderation/user/${part(user.id)}` }, 'Moderate'),
         act(r.muting ? 'Unmute' : 'Mute', 'mutes', !r.muting),
         button(r.blocking ? 'Unblock' : 'Block', async () => {
-          if (!r.blocking && !confirm(`Block @${user.username}? Follows and friendship between you end.`)) return;
+          if (!r.blocking && !confirm(`Block @${user.username}? You will no longer follow each other or be friends.`)) return;
           await put(`${base}/blocks/${part(user.id)}`, !r.blocking);
           await draw();
-        }))),
-      r.followed_by ? el('span', { class: 'pill' }, 'follows you') : '', r.muting ? el('span', { class: 'pill' }, 'muted') : '', r.blocking ? el('span', { class: 'pill failing' }, 'blocked') : '');
+        })),
+      r.followed_by ? el('span', { class: 'pill' }, 'Follows you') : '', r.muting ? el('span', { class: 'pill' }, 'Muted') : '', r.blocking ? el('span', { class: 'pill failing' }, 'Blocked') : '');
   }
   await draw();
   return box;
@@ -79,9 +82,9 @@ function head(user) {
   return [
     banner && el('img', { class: 'banner', src: banner, alt: '', onerror: ({ target }) => target.remove() }),
     el('div', { class: 'row beside' }, face(user), el('div', { class: 'grow' }, el('h1', { dir: 'auto' }, nameOf(user)), el('span', { class: 'dim', dir: 'ltr' }, `@${user.username}`),
-      [user.role, user.standing, user.locked && 'approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
-    isElsewhere && el('p', { class: 'dim' }, 'The pictures are on another website, which would learn your address. ',
-      button('Show pictures', () => { pictures.show(true); dispatchEvent(new Event('account')); again(); }, { class: 'quiet' })),
+      [roles[user.role], standings[user.standing], user.locked && 'Approves followers'].map((word) => word && [' ', el('span', { class: 'pill' }, word)]))),
+    isElsewhere && el('p', { class: 'dim' }, 'The images in this profile are hosted on another website, which would see your IP address. ',
+      button('Show images', () => { pictures.show(true); dispatchEvent(new Event('account')); again(); }, { class: 'quiet' })),
   ];
 }
 
@@ -90,14 +93,14 @@ const fields = (user) => user.fields?.length > 0 && el('dl', { class: 'fields' }
 export async function profile(ref, tab) {
   const user = await get(`/v1/users/${part(ref)}`);
   learn(user);
-  if (tab === 'common') return el('div', {}, el('h1', {}, `Who follows you and ${nameOf(user)}`), people(`/v1/users/${part(viewer().id)}/mutuals/${part(user.id)}`, 'Nobody yet.'));
+  if (tab === 'common') return el('div', {}, el('h1', {}, `People who follow you and ${nameOf(user)}`), people(`/v1/users/${part(viewer().id)}/mutuals/${part(user.id)}`, 'No one yet.'));
   const base = `#/user/${part(user.id)}`;
   const f = feed(`/v1/users/${part(user.id)}/posts${tab === 'replies' ? '' : '?replies=false'}`, 'No posts yet.');
   const link = (what, count, one) => el('a', { href: `#/${what}/${part(user.id)}` }, el('strong', {}, number(count)), ` ${one && count === 1 ? one : what}`);
   const card = el('section', { class: 'card profile' }, head(user),
     user.bio && el('p', { class: 'bio', dir: 'auto' }, rich(user.bio)), fields(user),
-    el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'here since ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
-    viewer()?.id === user.id ? el('a', { class: 'button', href: '#/settings' }, 'Edit profile') : viewer() && await relations(user));
+    el('p', { class: 'row' }, link('following', user.following_count), link('followers', user.followers_count, 'follower'), link('friends', user.friends_count, 'friend'), el('span', { class: 'dim' }, 'Joined ', el('time', { datetime: user.created_at, 'data-fixed': '' }, new Date(user.created_at).toLocaleDateString(undefined, { year: 'numeric', month: 'long' })))),
+    viewer()?.id === user.id ? el('div', { class: 'row' }, el('a', { class: 'button', href: '#/settings' }, 'Edit profile'), el('a', { class: 'button', href: '#/scheduled' }, 'Scheduled posts')) : viewer() && await relations(user));
   const tabs = el('nav', { class: 'tabs', 'aria-label': 'Posts' }, [['', 'Posts'], ['replies', 'Posts and replies']].map(([name, label]) => el('a', { href: `${base}${name && `/${name}`}`, 'aria-current': name === (tab ?? '') ? 'page' : undefined }, label)));
   const { items: pins } = await get(`/v1/users/${part(user.id)}/pins`);
   await meetAuthors(pins);
@@ -105,8 +108,8 @@ export async function profile(ref, tab) {
 }
 
 const titles = {
-  following: (name) => (name ? `Whom ${name} follows` : 'Whom you follow'),
-  followers: (name) => `Who follows ${name ?? 'you'}`,
+  following: (name) => (name ? `People ${name} follows` : 'People you follow'),
+  followers: (name) => (name ? `Followers of ${name}` : 'Your followers'),
   friends: (name) => (name ? `Friends of ${name}` : 'Your friends'),
 };
 
@@ -120,25 +123,25 @@ export async function related(what, ref) {
     const asking = el('section', { id: 'requests' }, el('h2', {}, many(items.length, `${kind} request`)), el('ul', { class: 'plain feed' }, items.map((u) => item(u, () => answers(u, again)))));
     if (items.length) page.append(asking);
   }
-  page.append(people(`/v1/users/${part(user.id)}/${what}`, 'Nobody yet.', (u) => isMe && what === 'followers' && button('Remove', async () => { await put(`/v1/users/me/followers/${part(u.id)}`, false); again(); })));
+  page.append(people(`/v1/users/${part(user.id)}/${what}`, 'No one yet.', (u) => isMe && what === 'followers' && button('Remove', async () => { await put(`/v1/users/me/followers/${part(u.id)}`, false); again(); })));
   return page;
 }
 
 const barred = (title, what, labels, nothing) => () => el('div', {}, el('h1', {}, title), people(`/v1/users/${part(viewer().id)}/${what}`, nothing, (u) => toggler(u, what, true, labels)));
-export const blocked = barred('Blocked accounts', 'blocks', ['Block', 'Unblock'], 'You block nobody.');
-export const muted = barred('Muted accounts', 'mutes', ['Mute', 'Unmute'], 'You mute nobody.');
+export const blocked = barred('Blocked accounts', 'blocks', ['Block', 'Unblock'], 'You have not blocked anyone.');
+export const muted = barred('Muted accounts', 'mutes', ['Mute', 'Unmute'], 'You have not muted anyone.');
 
 // suggestions returns some accounts that the viewer might follow.
 export function suggestions(most = 8) {
   const box = el('section', { class: 'suggestions' });
-  const show = (items, title) => box.replaceChildren(el('h2', {}, title), items.length ? el('ul', { class: 'plain feed' }, items.map((u) => item(u, followButton))) : empty('Nobody else is here yet.'));
+  const show = (items) => box.replaceChildren(el('h2', {}, 'Who to follow'), items.length ? el('ul', { class: 'plain feed' }, items.map((u) => item(u, followButton))) : empty('No suggestions yet.'));
   async function load() {
     const base = `/v1/users/${part(viewer().id)}`;
     const { items } = await get(`${base}/suggestions?limit=${most}`);
-    if (items.length) return show(items.map((s) => s.user), 'Whom you might follow');
+    if (items.length) return show(items.map((s) => s.user));
     const [all, mine] = await Promise.all([get('/v1/users?limit=40'), get(`${base}/following?limit=100`)]);
     const known = new Set([viewer().id, ...mine.items.map((u) => u.id)]);
-    return show(all.items.filter((u) => !known.has(u.id) && !u.standing).slice(0, most), 'People here');
+    return show(all.items.filter((u) => !known.has(u.id) && !u.standing).slice(0, most));
   }
   if (viewer()) load().catch(() => box.remove());
   return box;

@@ -1,5 +1,4 @@
-// Previews of the pages that posts link to. The node reads those pages, so that their websites do not
-// learn who looks.
+// Link previews. The server fetches the pages, so their sites do not see the reader's IP address.
 
 import { el } from './dom.js';
 import { get, part } from './api.js';

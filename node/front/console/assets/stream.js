@@ -39,7 +39,7 @@ async function follow({ token, seen, channels }, signal, take, last) {
       const response = await fetch(`/v1/stream?types=${types}&channels=${encodeURIComponent(channels)}`, { headers, signal });
       resume = response.status !== 400;
       if (response.status === 401) return take('state', 'off');
-      if (!response.ok) throw new Error(`the node answered ${response.status}`);
+      if (!response.ok) throw new Error(`status ${response.status}`);
       take('state', 'live');
       take('gap'); // since the views were read
       wait = first;

@@ -1,11 +1,12 @@
-// A post with what it answers and the answers to it, who likes it, and its earlier versions.
+// A post's thread, likes, reposts and edit history.
 
 import { ago, button, el, empty, icon } from './dom.js';
 import { get, part, viewer } from './api.js';
-import { arrange, meetAuthors, perform, rich } from './posts.js';
+import { arrange, meetAuthors, perform } from './posts.js';
+import { rich } from './text.js';
 import { people } from './people.js';
 
-const deepest = 3; // levels of answers that are indented
+const deepest = 3; // levels of replies that are indented
 
 export async function thread(id) {
   const path = `/v1/posts/${part(id)}/thread`;
@@ -28,7 +29,7 @@ export async function thread(id) {
     arrange(above, t.ancestors ?? [], () => ({ depth: 0 }));
     arrange(focus, [t.post], () => ({ isFocus: true }));
     arrange(answers, items, (p) => ({ depth: Math.min(depth.get(p.id) - 1, deepest) }));
-    foot.replaceChildren(next ? button('Show more', () => { pages++; return load(); }, { class: 'quiet' }) : items.length ? '' : empty('No replies yet.'));
+    foot.replaceChildren(next ? button('Load more', () => { pages++; return load(); }, { class: 'quiet' }) : items.length ? '' : empty('No replies yet.'));
     return t.post.reposted ?? t.post;
   }
   const chosen = await load();
@@ -38,7 +39,7 @@ export async function thread(id) {
       await load();
     } catch (error) {
       if (error.status !== 404) throw error;
-      focus.replaceChildren(empty('This post is gone.'));
+      focus.replaceChildren(empty('This post is no longer available.'));
       reply.remove();
     }
   }
@@ -52,12 +53,12 @@ export async function thread(id) {
   };
 }
 
-const who = (title, what) => (id) => el('div', {}, el('h1', {}, title), people(`/v1/posts/${part(id)}/${what}`, 'Nobody yet.'));
-export const likes = who('Who likes it', 'likes');
-export const reposts = who('Who reposted it', 'reposts');
+const who = (title, what) => (id) => el('div', {}, el('h1', {}, title), people(`/v1/posts/${part(id)}/${what}`, `No ${what} yet.`));
+export const likes = who('Liked by', 'likes');
+export const reposts = who('Reposted by', 'reposts');
 
 export async function versions(id) {
   const { items } = await get(`/v1/posts/${part(id)}/history?limit=100`);
-  return el('div', {}, el('h1', {}, 'Versions of the post'), el('ol', { class: 'plain feed' },
+  return el('div', {}, el('h1', {}, 'Edit history'), el('ol', { class: 'plain feed' },
     items.map((v) => el('li', { class: 'item' }, el('span', { class: 'dim' }, ago(v.at)), el('p', { class: 'text', dir: 'auto' }, rich(v.text))))));
 }

@@ -1,0 +1,50 @@
+// The community's name, description, rules and contact.
+
+import { check, el } from './dom.js';
+import { get, isApart, meet, whoIs } from './api.js';
+import { rich } from './text.js';
+import { person } from './users.js';
+
+export let community = { name: 'Grapevine', description: '', rules: [], contact: '' };
+
+// loadCommunity reads the community, and announces it if it is new or has changed.
+export async function loadCommunity() {
+  const now = await get('/v1/community').catch(() => community); // the page works without it
+  const isNew = JSON.stringify(now) !== JSON.stringify(community);
+  community = now;
+  if (isNew) dispatchEvent(new Event('community'));
+  return community;
+}
+
+// serverDetails is whether the reader has asked to see the node's name and the cluster dashboard.
+export const serverDetails = {
+  areShown: () => !isApart && localStorage.getItem('server-details') === 'on',
+  show(is) {
+    if (is) localStorage.setItem('server-details', 'on');
+    else localStorage.removeItem('server-details');
+    dispatchEvent(new Event('details'));
+  },
+};
+
+export const hero = (c) => el('section', { class: 'hero' }, c.picture && el('img', { class: 'cover-picture', src: c.picture.url, alt: c.picture.description ?? '' }),
+  el('h1', { dir: 'auto' }, c.name), el('p', { class: 'text', dir: 'auto' }, c.description ? rich(c.description) : 'Share posts, follow people and join the conversation.'));
+
+export const rules = (c) => c.rules.length > 0 && el('section', { class: 'card', id: 'community-rules' }, el('h2', {}, 'Rules'),
+  el('ol', { class: 'rules' }, c.rules.map((rule) => el('li', { dir: 'auto' }, rule))));
+
+// summary is the community's card in the sidebar.
+export const summary = (c) => el('section', { class: 'card summary' }, c.picture && el('img', { class: 'banner', src: c.picture.preview_url, alt: '' }),
+  el('h2', { dir: 'auto' }, c.name), el('p', { class: 'dim short', dir: 'auto' }, c.description.split(/\n\s*\n/)[0]), el('a', { href: '#/about' }, c.rules.length ? 'About and rules' : 'About'));
+
+export async function about() {
+  const c = await loadCommunity();
+  await meet([c.contact_user]);
+  const contact = /^[^\s@]+@[^\s@]+$/.test(c.contact) ? el('a', { href: `mailto:${c.contact}` }, c.contact) : rich(c.contact);
+  return el('div', {}, hero(c), rules(c),
+    (c.contact || c.contact_user) && el('section', { class: 'card' }, el('h2', {}, 'Contact'), c.contact_user && el('p', {}, person(whoIs(c.contact_user))), el('p', { class: 'text' }, contact)),
+    el('section', { class: 'card' }, el('h2', {}, 'Apps'), el('p', {}, 'You can use Mastodon apps with this community. When an app asks for a server, enter ', el('code', {}, location.host), '.'),
+      el('p', {}, 'Developers can read the ', el('a', { href: '/docs' }, 'API reference'), '.')),
+    !isApart && el('details', { class: 'card', id: 'server' }, el('summary', {}, 'Server details'),
+      check('Show the node name and cluster link in the navigation', { id: 'server-details', checked: serverDetails.areShown(), onchange: ({ target }) => serverDetails.show(target.checked) }),
+      el('p', {}, 'Operators can open the ', el('a', { href: '#/cluster' }, 'cluster dashboard'), '.')));
+}
