@@ -65,7 +65,11 @@ func (v *logInsVerb) Run(c *console) error {
 		if l.Current {
 			id += "*"
 		}
-		t.add(id, orDash(l.Device), minute(l.CreatedAt), minute(l.RenewedAt), minute(l.ExpiresAt))
+		device, expires := orDash(l.Device), minute(l.ExpiresAt)
+		if l.App != nil {
+			device, expires = device+" (app)", "when revoked"
+		}
+		t.add(id, device, minute(l.CreatedAt), minute(l.RenewedAt), expires)
 	}
 	return c.show(all, t)
 }
