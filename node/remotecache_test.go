@@ -104,8 +104,8 @@ func TestAHomeThatIsReadAgainTakesAtMostOneRequestToEachPeer(t *testing.T) {
 				w.t.Fatalf("the home is %s", home)
 			}
 			for flow, sent := range w.net.Traffic() {
-				reads := flow.Protocol == "replica/read" || flow.Protocol == "replica/lookup/2"
-				if flow.From == n.id && (reads || flow.Protocol == "replica/recall/2" && sent.Messages > 1) {
+				reads := flow.Protocol == "replica/read" || flow.Protocol == "replica/lookup/2" || flow.Protocol == "replica/fill/4"
+				if flow.From == n.id && (reads || flow.Protocol == "replica/renew/4" && sent.Messages > 1) {
 					w.t.Errorf("%v: %d requests", flow, sent.Messages)
 				}
 			}

@@ -39,8 +39,8 @@ type Request struct {
 	// It has at most MaxRequestID bytes, may be empty, and is set before the first read
 	// or write.
 	ID string
-	// Brief promises that the call waits for no events, so that rows as they were when it began
-	// will do. Only then are Subscriptions used.
+	// Brief promises that the call waits for no events, so that rows as they were just before it
+	// began will do. Only then are Subscriptions and the cache of rows used.
 	Brief bool
 
 	missed atomic.Bool

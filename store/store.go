@@ -199,25 +199,6 @@ type ChangeLog interface {
 	SaveCursor(ctx context.Context, consumer string, seq uint64) error
 }
 
-// Invalidator is called with the changed keys before the write is acknowledged to its
-// client, so that caches serve no older value after the acknowledgement. It must not
-// block, nor keep the slice.
-type Invalidator func(keys []Key)
-
-// Subscriptions lets caches keep rows of slots that other nodes own, by subscribing to an owner's
-// invalidations. No Invalidator is called for such rows. Instead, a value is cached with the Version
-// from before its rows were read, provided that Subscribed was true then.
-type Subscriptions interface {
-	// Subscribed reports whether values of a slot whose Version still holds are as good as a read from
-	// an owner. It may wait for about one round trip, once for each owner and request.
-	Subscribed(ctx context.Context, slot Slot) bool
-	// Expect begins what Subscribed would wait for, so that these waits overlap.
-	Expect(ctx context.Context, slot Slot)
-	// Version returns a number that changes with the rows of some families in a slot. It is 0 exactly
-	// while this node serves the slot itself.
-	Version(slot Slot, families ...Family) uint64
-}
-
 // Errors of Rows.
 var (
 	ErrNotFound    = errors.New("store: no such row")

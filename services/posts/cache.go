@@ -28,7 +28,7 @@ func weigh(_ string, v *view) uint32 {
 	return uint32(size)
 }
 
-// Invalidate is a store.Invalidator: it must be called for every change applied on this
+// Invalidate is a store.Invalidator: it must be called for every change that reaches this
 // node, and after the caches of Users and Relations have been invalidated.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {

@@ -12,9 +12,9 @@ import (
 	"grapevine/store"
 )
 
-// Likes, reposts and replies are counted in the post's slot. Counts up to countSmall stay
-// cached until one changes. Larger counts would be recomputed after each of many likes, and those
-// in slots that this node does not own after a like of any post there: these may be up to countAge old.
+// Likes, reposts and replies are counted in the post's slot. Counts up to countSmall stay cached until
+// one changes. Larger counts would be recomputed after each of many likes, so they may be up to countAge old,
+// as may those of whose changes this node is not told.
 const (
 	countAge   = 5 * time.Second
 	countSmall = 1000
@@ -25,8 +25,8 @@ type counted struct {
 	social.PostCounts
 	hidden int // replies that are not public, and rows of hidden accounts
 	at     time.Time
-	// version is that of the rows, if they are remote. The cache does not compare it, since
-	// counts that have changed are good for countAge.
+	// version is that of the rows, if they are remote. The cache does not compare it, since large
+	// counts are good for countAge whatever it is.
 	version uint64
 }
 
@@ -79,7 +79,7 @@ func (s *Service) counts(ctx context.Context, posts []*view) ([]counted, error) 
 	var wanted []int
 	for i, v := range posts {
 		c, ok := s.tallies.Get(v.post.ID)
-		if ok && (now.Sub(c.at) < countAge || c.small() && s.unchanged(ctx, v.slot, c)) {
+		if ok && s.fresh(ctx, v.slot, c, now) {
 			all[i] = c
 			continue
 		}
@@ -91,12 +91,15 @@ func (s *Service) counts(ctx context.Context, posts []*view) ([]counted, error) 
 	return all, s.count(ctx, posts, wanted, all, now)
 }
 
-// unchanged reports whether small counts are known to be as they were cached.
-func (s *Service) unchanged(ctx context.Context, slot store.Slot, c counted) bool {
-	if c.version == 0 {
-		return s.current(ctx, slot)
+// fresh reports whether cached counts may be served.
+func (s *Service) fresh(ctx context.Context, slot store.Slot, c counted, now time.Time) bool {
+	if c.small() && s.current(ctx, slot) {
+		return c.version == 0
 	}
-	return c.version == cache.Version(ctx, s.subscriptions, slot, countedKinds[:]...)
+	if version := cache.Version(ctx, s.subscriptions, slot, countedKinds[:]...); c.small() && version != 0 {
+		return c.version == version
+	}
+	return now.Sub(c.at) < countAge
 }
 
 // count computes and caches the counts of the posts at the indexes in wanted.

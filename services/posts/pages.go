@@ -16,8 +16,21 @@ import (
 type page struct {
 	ids   []string
 	shown []*social.Post // nil if they are not kept
-	slots []store.Slot   // of all rows on which shown depends
+	slots []dependency   // of all rows on which shown depends
 	made  uint64         // by the clock, before any of them was read
+}
+
+// dependency is a slot with its version from before its rows were read.
+type dependency struct {
+	slot    store.Slot
+	version uint64
+}
+
+func (s *Service) dependency(slot store.Slot) dependency {
+	if s.subscriptions == nil {
+		return dependency{slot: slot}
+	}
+	return dependency{slot, s.subscriptions.Version(slot)}
 }
 
 // idBytes estimates the size of an id in a page.
@@ -51,8 +64,14 @@ func (c *clock) note(keys []store.Key) {
 
 // holds reports whether nothing has changed on which a page depends.
 func (s *Service) holds(ctx context.Context, p page) bool {
-	return !slices.ContainsFunc(p.slots, func(slot store.Slot) bool {
-		return !s.current(ctx, slot) || s.clock.changed[slot].Load() > p.made
+	for _, d := range p.slots {
+		if d.version != 0 {
+			s.cache.Expect(ctx, d.slot)
+		}
+	}
+	return !slices.ContainsFunc(p.slots, func(d dependency) bool {
+		told := s.current(ctx, d.slot) || s.cache.Subscribed(ctx, d.slot)
+		return !told || s.dependency(d.slot) != d || s.clock.changed[d.slot].Load() > p.made
 	})
 }
 
@@ -64,11 +83,11 @@ func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string
 	if again && last.shown != nil && s.holds(ctx, last) {
 		return last.shown, nil
 	}
-	p := page{ids: ids, made: s.clock.now.Load(), slots: []store.Slot{schema.User(viewer.User).Slot}}
+	p := page{ids: ids, made: s.clock.now.Load(), slots: []dependency{s.dependency(schema.User(viewer.User).Slot)}}
 	keep := again && !s.expiring(ctx, viewer) && s.depend(ctx, &p, ids, referenceDepth)
 	shown, _, err := s.Fresh(ctx, viewer, ids, f)
 	if keep && err == nil && s.holds(ctx, p) {
-		slices.Sort(p.slots)
+		slices.SortFunc(p.slots, func(a, b dependency) int { return cmp.Compare(a.slot, b.slot) })
 		p.shown, p.slots = shown, slices.Compact(p.slots)
 	}
 	s.pages.Put(viewer.User, p, drops)
@@ -82,7 +101,7 @@ const referenceDepth = 2
 // whether this node is told of all that changes them: polls and large counts change with time.
 func (s *Service) depend(ctx context.Context, p *page, ids []string, depth int) bool {
 	for _, id := range ids {
-		p.slots = append(p.slots, schema.Post(id).Slot)
+		p.slots = append(p.slots, s.dependency(schema.Post(id).Slot))
 	}
 	if !s.holds(ctx, *p) {
 		return false
@@ -99,7 +118,7 @@ func (s *Service) depend(ctx context.Context, p *page, ids []string, depth int) 
 			return false
 		}
 		for _, user := range mentioned(nil, v.post) {
-			p.slots = append(p.slots, schema.User(user).Slot)
+			p.slots = append(p.slots, s.dependency(schema.User(user).Slot))
 		}
 		for _, id := range [...]string{v.post.RepostOf, v.post.ReplyTo, v.post.Quote} {
 			if id != "" && depth > 0 {

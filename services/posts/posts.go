@@ -4,7 +4,7 @@
 // posts as one viewer sees them. These share memory with the caches, so callers must not
 // modify them. Posts of partitions that this node owns are cached until Invalidate drops them,
 // before the write that changed them is acknowledged. Those of other partitions are cached
-// while the node subscribes to their changes.
+// while an owner pushes their changes to this node.
 package posts
 
 import (

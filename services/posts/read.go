@@ -197,6 +197,9 @@ func (s *Service) load(ctx context.Context, ids []string) ([]*view, error) {
 	if len(wanted) == 0 {
 		return views, nil
 	}
+	if len(afar) > 0 {
+		s.prefetch(ctx, wanted)
+	}
 	return views, s.fetch(ctx, wanted, views)
 }
 
@@ -214,6 +217,28 @@ type want struct {
 	key     store.Key
 	current bool   // whether it may be cached
 	changes uint64 // the cache's drop count before the read
+}
+
+// slotAccounts is more accounts than a slot usually has.
+const slotAccounts = 32
+
+// prefetch gets posts that other nodes own together with their counts and authors, which are in the same slots.
+func (s *Service) prefetch(ctx context.Context, wanted []want) {
+	var lists [][]store.Read
+	for _, w := range wanted {
+		if !w.current || s.current(ctx, w.key.Slot) {
+			continue
+		}
+		reads := append(make([]store.Read, 0, 2+len(countedKinds)),
+			store.RowRead(w.key), store.RangeRead(store.Range{Slot: w.key.Slot, Family: schema.FamilyUser, Limit: slotAccounts}))
+		for _, family := range countedKinds {
+			reads = append(reads, store.CountRead(schema.Of(family, w.key.Sort, "", false, social.MaxCount)))
+		}
+		lists = append(lists, reads)
+	}
+	if len(lists) > 0 {
+		s.subscriptions.Prefetch(ctx, lists...)
+	}
 }
 
 // fetch reads posts from the store into views, and caches those that may be cached.

@@ -1,12 +1,10 @@
 package timeline
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -42,17 +40,12 @@ type authorHead struct {
 // home returns entries of a home timeline: those that fan-out wrote, and the posts of
 // authors with too many followers to write to each.
 func (s *Service) home(ctx context.Context, reader, after string, older bool, limit int) ([]string, error) {
-	var authors []string
-	var unread error
-	var beside sync.WaitGroup
-	if read := func() { authors, unread = s.mergedInto(ctx, reader) }; s.current(ctx, schema.User(reader).Slot) {
-		read()
-	} else {
-		beside.Go(read) // both may ask another node
-	}
 	ids, err := s.pushed(ctx, reader, after, older, limit)
-	beside.Wait()
-	if err := cmp.Or(err, unread); err != nil || len(authors) == 0 {
+	if err != nil {
+		return nil, err
+	}
+	authors, err := s.mergedInto(ctx, reader)
+	if err != nil || len(authors) == 0 {
 		return ids, err
 	}
 	lists, err := s.byAuthors(ctx, reader, authors, after, older, limit)

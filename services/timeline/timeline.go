@@ -50,11 +50,12 @@ type Config struct {
 
 // Service makes timelines. It is safe for concurrent use.
 type Service struct {
-	rows    store.Rows
-	posts   Posts
-	current func(context.Context, store.Slot) bool
-	now     func() time.Time
-	caches  caches
+	rows          store.Rows
+	posts         Posts
+	current       func(context.Context, store.Slot) bool
+	now           func() time.Time
+	caches        caches
+	subscriptions store.Subscriptions // may be nil
 }
 
 const defaultCache = 16 << 20
@@ -76,7 +77,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	kept.homes.Subscribe(cfg.Subscriptions, schema.FamilyHome)
 	kept.merged.Subscribe(cfg.Subscriptions, schema.FamilyMerged, schema.FamilyFollowing)
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, current: cfg.Current, now: cfg.Now, caches: kept}, nil
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, current: cfg.Current, now: cfg.Now, caches: kept, subscriptions: cfg.Subscriptions}, nil
 }
 
 // Home lists the posts of the accounts that who follows, who's own, and the public posts
@@ -96,7 +97,11 @@ func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFi
 }
 
 func (s *Service) scanHome(ctx context.Context, reader, after string, older bool, limit int) ([]string, error) {
-	return s.scan(ctx, schema.Of(schema.FamilyHome, reader, after, older, limit))
+	entries := schema.Of(schema.FamilyHome, reader, after, older, limit)
+	if s.subscriptions != nil && !s.current(ctx, entries.Slot) {
+		s.subscriptions.Prefetch(ctx, append([]store.Read{store.RangeRead(entries)}, schema.ReaderRows(reader)...))
+	}
+	return s.scan(ctx, entries)
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.

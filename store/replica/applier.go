@@ -269,8 +269,7 @@ func (s *Store) commit(t *txn) error {
 	} else if err := s.engine.Commit(ctx, &t.batch); err != nil {
 		return err
 	}
-	s.cfg.Invalidate(t.stale)
-	s.tracker.changed(t.stale)
+	s.updateCaches(t)
 	s.settleTxn(t)
 	if n := len(t.changes); n > 0 {
 		s.tail.add(t.changes)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"grapevine/p2p"
@@ -46,9 +45,6 @@ func (j job[T]) run(ctx context.Context) (T, error) {
 	}
 	if j.order == nil {
 		j.order = s.orderFor(j.op, j.partition)
-		if at := slices.Index(j.order, s.sourceFor(store.RequestOf(ctx), j.partition)); at > 0 && j.op != OpWrite {
-			j.order[0], j.order[at] = j.order[at], j.order[0]
-		}
 	}
 	deadline := time.Now().Add(giveUp)
 	out, err := j.round(ctx)

@@ -209,7 +209,7 @@ func (g checkedGossip) Publish(ctx context.Context, batch []byte) error {
 type earlierTransport struct{ p2p.Transport }
 
 func (t earlierTransport) Handle(protocol string, h p2p.Handler) {
-	if !strings.HasSuffix(protocol, "/2") {
+	if strings.Count(protocol, "/") < 2 { // it has no version
 		t.Transport.Handle(protocol, h)
 	}
 }

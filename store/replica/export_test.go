@@ -1,12 +1,10 @@
 package replica
 
-import "grapevine/store"
-
-// InvalidateMany makes as many invalidations as a tracker remembers.
-func (s *Store) InvalidateMany() {
-	for range maxInvalidations {
-		k := store.Key{Family: 255}
-		track(s.tracker, groupOfKey, k)
-		s.tracker.changed([]store.Key{k})
+// AbortFeeds ends the feeds to all peers, as if too many changes had gathered.
+func (s *Store) AbortFeeds() {
+	s.feeds.mu.Lock()
+	defer s.feeds.mu.Unlock()
+	for _, f := range s.feeds.to {
+		f.abort()
 	}
 }

@@ -15,22 +15,25 @@ const Wire = 4
 
 // The protocol names of this package.
 const (
-	protoMessage       = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
-	protoPush          = "replica/push"     // batch -> nothing, when durable
-	protoHold          = "replica/hold"     // batch -> nothing, when kept for unreachable owners
-	protoAck           = "replica/ack"      // one-way: numbers of durable batches
-	protoRing          = "replica/ring"     // ring view -> ring view
-	protoSeen          = "replica/seen"     // replica -> highest known sequence numbers
-	protoSync          = "replica/sync"     // digests
-	protoVecs          = "replica/vecs"     // version vectors
-	protoFetch         = "replica/fetch"    // missing dots -> page
-	protoSnapshot      = "replica/snapshot" // key -> page of the rows after it
-	protoCompare       = "replica/compare"  // digests of vector and rows -> whether they are equal
-	protoRead          = "replica/read"     // read on behalf of another node
-	protoLookup        = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
-	protoInvalidations = "replica/recall/2" // a number -> what has changed since, of the rows that peers have read
-	protoWrite         = "replica/write"    // write on behalf of another node: see writeProtocol
-	protoRestore       = "replica/restore"  // rows of a backup
+	protoMessage  = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
+	protoPush     = "replica/push"     // batch -> nothing, when durable
+	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
+	protoAck      = "replica/ack"      // one-way: numbers of durable batches
+	protoRing     = "replica/ring"     // ring view -> ring view
+	protoSeen     = "replica/seen"     // replica -> highest known sequence numbers
+	protoSync     = "replica/sync"     // digests
+	protoVecs     = "replica/vecs"     // version vectors
+	protoFetch    = "replica/fetch"    // missing dots -> page
+	protoSnapshot = "replica/snapshot" // key -> page of the rows after it
+	protoCompare  = "replica/compare"  // digests of vector and rows -> whether they are equal
+	protoRead     = "replica/read"     // read on behalf of another node
+	protoLookup   = "replica/lookup/2" // keys or ranges of any partitions -> their rows or counts
+	protoRenew    = "replica/renew/4"  // position in a feed -> the changes since, and a lease
+	protoFill     = "replica/fill/4"   // reads of any kind -> their results; the feed has their changes from now on
+	protoFeed     = "replica/feed/4"   // one-way, unless a write waits: changes of rows that the receiver caches
+	protoFlush    = "replica/flush/4"  // row groups -> nothing, when no cache serves their old rows
+	protoWrite    = "replica/write"    // write on behalf of another node: see writeProtocol
+	protoRestore  = "replica/restore"  // rows of a backup
 )
 
 // writeProtocol returns the name of a version of the protocol for writes. All versions have

@@ -29,6 +29,14 @@ type span struct {
 	Limit         int
 }
 
+func spanOf(r store.Range) span {
+	return span{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+}
+
+func (r span) asRange() store.Range {
+	return store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+}
+
 // found answers a lookup.
 type found struct {
 	Rows   []byte `cbor:"1,keyasint,omitempty"` // one after another
@@ -61,7 +69,7 @@ func (s *Store) countThere(ctx context.Context, node p2p.NodeID, request lookup,
 	}
 	request.Counted = make([]span, len(rs))
 	for i, r := range rs {
-		request.Counted[i] = span{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+		request.Counted[i] = spanOf(r)
 	}
 	var reply found
 	err := s.attempt(ctx, node, protoLookup, request, &reply)
@@ -87,8 +95,6 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 	if err := s.meetAll(ctx, request.Needs); err != nil {
 		return found{}, err
 	}
-	track(s.tracker, groupOfKey, ks...)
-	track(s.tracker, groupOfRange, rs...)
 	if len(rs) > 0 {
 		reply.Counts, err = s.countLocal(rs)
 	} else {
@@ -113,7 +119,7 @@ func (l lookup) queries() (ks []store.Key, rs []store.Range, err error) {
 		if r.Limit < 1 {
 			return nil, nil, errMalformed
 		}
-		rs[i] = store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+		rs[i] = r.asRange()
 	}
 	return ks, rs, nil
 }

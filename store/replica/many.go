@@ -9,32 +9,62 @@ import (
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/rowcache"
 )
 
 // GetMany implements store.Rows.
 func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	return many[store.Key, crdt.Row]{
-		s: s, op: OpRead, rowGroup: groupOfKey, local: s.getLocal, at: s.getAt, there: s.getThere,
-	}.run(ctx, ks)
+	return s.gets().run(ctx, ks)
 }
 
 // CountMany implements store.Rows.
 func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) {
-	return many[store.Range, int]{
-		s: s, op: OpScan, rowGroup: groupOfRange, local: s.countLocal, at: s.countAt, there: s.countThere,
-	}.run(ctx, rs)
+	return s.counts().run(ctx, rs)
 }
 
 // many is a batch of reads from any partitions. Q is the type of a query, A that of its
 // answer.
 type many[Q, A any] struct {
-	s        *Store
-	op       Op
-	rowGroup func(Q) rowGroup
-	local    func([]Q) ([]A, error)                                      // from this node's rows
-	at       func(context.Context, store.Partition, []Q) ([]A, error)    // of one partition, at one owner after another
-	there    func(context.Context, p2p.NodeID, lookup, []Q) ([]A, error) // of any partitions, at a peer that serves them all
+	s      *Store
+	op     Op
+	asRead func(Q) store.Read
+	answer func(rowcache.Answer) A
+	local  func(*Store, []Q) ([]A, error)                                   // from this node's rows
+	at     func(*Store, context.Context, store.Partition, []Q) ([]A, error) // of one partition, at one owner after another
+	// there reads any partitions at a peer that serves them all. It may be nil.
+	there func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
 }
+
+func (s *Store) gets() many[store.Key, crdt.Row] {
+	return many[store.Key, crdt.Row]{
+		s: s, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
+		local: (*Store).getLocal, at: (*Store).getAt, there: (*Store).getThere,
+	}
+}
+
+func (s *Store) counts() many[store.Range, int] {
+	return many[store.Range, int]{
+		s: s, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
+		local: (*Store).countLocal, at: (*Store).countAt, there: (*Store).countThere,
+	}
+}
+
+// scans is for batches of one range.
+func (s *Store) scans() many[store.Range, []store.Entry] {
+	return many[store.Range, []store.Entry]{
+		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
+		local: func(s *Store, rs []store.Range) ([][]store.Entry, error) {
+			found, err := s.scanLocal(rs[0])
+			return [][]store.Entry{found}, err
+		},
+		at: func(s *Store, ctx context.Context, p store.Partition, rs []store.Range) ([][]store.Entry, error) {
+			found, err := s.scanAt(ctx, p, rs[0])
+			return [][]store.Entry{found}, err
+		},
+	}
+}
+
+func (m many[Q, A]) group(q Q) rowGroup { return groupOfRange(m.asRead(q).Range) }
 
 // bundle is queries that are read together: those that a node is asked or, if node is "", those
 // of one partition.
@@ -48,8 +78,44 @@ type bundle[Q any] struct {
 // gatherers bounds the concurrent requests of one call.
 const gatherers = 16
 
-// run reads a batch from as few nodes as it can.
+// one is run for a single query.
+func (m many[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
+	if qs := []Q{q}; !m.caches(ctx, qs) {
+		return m.at(m.s, ctx, m.s.partitionOf(m.group(q).slot()), qs)
+	}
+	return m.run(ctx, []Q{q})
+}
+
+// caches reports whether the cache of rows is used for any of the queries.
+func (m many[Q, A]) caches(ctx context.Context, qs []Q) bool {
+	return store.RequestOf(ctx).AllowsSubscriptions() && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.group(q).family()) })
+}
+
+// run answers a batch from the cache, and reads the rest.
 func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+	if !m.caches(ctx, qs) {
+		return m.uncached(ctx, qs)
+	}
+	out := make([]A, len(qs))
+	places := m.s.fromCache(ctx, len(qs),
+		func(i int) store.Read { return m.asRead(qs[i]) },
+		func(i int, a rowcache.Answer) { out[i] = m.answer(a) })
+	if len(places) == 0 {
+		return out, nil
+	}
+	missed := make([]Q, len(places))
+	for n, i := range places {
+		missed[n] = qs[i]
+	}
+	as, err := m.uncached(ctx, missed)
+	for n, a := range as {
+		out[places[n]] = a
+	}
+	return out, err
+}
+
+// uncached reads a batch from as few nodes as it can.
+func (m many[Q, A]) uncached(ctx context.Context, qs []Q) ([]A, error) {
 	if as, ok, err := m.here(ctx, qs); ok {
 		return as, err
 	}
@@ -58,12 +124,33 @@ func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
 
 // here reads from this node's rows, and reports whether these were current before and after.
 func (m many[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
-	stale := func(q Q) bool { return !m.s.Current(ctx, m.rowGroup(q).slot()) }
+	stale := func(q Q) bool { return !m.s.Current(ctx, m.group(q).slot()) }
 	if slices.ContainsFunc(qs, stale) {
 		return nil, false, nil
 	}
-	as, err = m.local(qs)
+	if m.caches(ctx, qs) {
+		as, err = m.fill(qs, m.s.fillLocal)
+	} else {
+		as, err = m.local(m.s, qs)
+	}
 	return as, err != nil || !slices.ContainsFunc(qs, stale), err
+}
+
+// fill answers queries by a function that also caches the results.
+func (m many[Q, A]) fill(qs []Q, fill func([]store.Read) ([]rowcache.Result, error)) ([]A, error) {
+	reads := make([]store.Read, len(qs))
+	for i, q := range qs {
+		reads[i] = m.asRead(q)
+	}
+	results, err := fill(reads)
+	if err != nil {
+		return nil, err
+	}
+	as := make([]A, len(results))
+	for i, r := range results {
+		as[i] = m.answer(r.Answer())
+	}
+	return as, nil
 }
 
 // gather reads all bundles at once. The failed nodes get none.
@@ -91,10 +178,13 @@ func (m many[Q, A]) bundles(ctx context.Context, qs []Q, failed []p2p.NodeID) (a
 	reader := m.s.readers(ctx, m.op, failed)
 	byPartition := map[store.Partition]*bundle[Q]{}
 	for i, q := range qs {
-		p := m.s.partitionOf(m.rowGroup(q).slot())
+		p := m.s.partitionOf(m.group(q).slot())
 		b := byPartition[p]
 		if b == nil {
-			node := reader(m.rowGroup(q).slot())
+			node := reader(m.group(q).slot())
+			if m.there == nil && node != m.s.cfg.Self && node != m.s.sourceFor(ctx, p) {
+				node = ""
+			}
 			at := slices.IndexFunc(all, func(b *bundle[Q]) bool { return node != "" && b.node == node })
 			if at < 0 {
 				at, all = len(all), append(all, &bundle[Q]{node: node})
@@ -123,7 +213,7 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 		switch {
 		case !s.serves(p):
 			fit := func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) }
-			if source := s.sourceFor(r, p); slices.Contains(order, source) && fit(source) {
+			if source := s.sourceFor(ctx, p); slices.Contains(order, source) && fit(source) {
 				return source
 			}
 			return place.firstOwner(p, order, fit)
@@ -143,7 +233,7 @@ func (m many[Q, A]) read(ctx context.Context, b *bundle[Q], failed []p2p.NodeID)
 	var done bool
 	switch b.node {
 	case "":
-		return m.at(ctx, b.partitions[0], b.queries)
+		return m.at(m.s, ctx, b.partitions[0], b.queries)
 	case m.s.cfg.Self:
 		as, done, err = m.here(ctx, b.queries)
 	default:
@@ -166,9 +256,10 @@ func (m many[Q, A]) ask(ctx context.Context, b *bundle[Q]) (as []A, err error) {
 			request.Needs = append(request.Needs, partitionDemand{Partition: p, Demand: d})
 		}
 	}
-	as, err = m.there(ctx, b.node, request, b.queries)
-	if err == nil {
-		readAt(ctx, m.s, b.node, m.rowGroup, b.queries...)
+	if from := m.s.subscriber.source(b.node); m.there == nil || from != nil && from.feed.Load() != 0 && m.caches(ctx, b.queries) {
+		as, err = m.fill(b.queries, func(reads []store.Read) ([]rowcache.Result, error) { return m.s.fillFrom(ctx, from, request, reads) })
+	} else if as, err = m.there(m.s, ctx, b.node, request, b.queries); err == nil {
+		untracked(ctx, m.s, m.group, b.queries...)
 	}
 	if errors.Is(err, errNotServing) {
 		for _, p := range b.partitions {

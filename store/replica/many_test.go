@@ -44,7 +44,7 @@ func (c *cluster) readsBy(from p2p.NodeID, during func()) map[p2p.NodeID]int64 {
 	during()
 	reads := map[p2p.NodeID]int64{}
 	for flow, volume := range c.net.Traffic() {
-		if flow.From == from && slices.Contains([]string{"replica/read", "replica/lookup/2", "replica/recall/2"}, flow.Protocol) {
+		if flow.From == from && slices.Contains([]string{"replica/read", "replica/lookup/2", "replica/renew/4", "replica/fill/4"}, flow.Protocol) {
 			reads[flow.To] += volume.Messages
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // Get implements store.Rows.
 func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
-	rows, err := s.getAt(ctx, s.partitionOf(k.Slot), []store.Key{k})
+	rows, err := s.gets().one(ctx, k)
 	if err != nil {
 		return crdt.Row{}, err
 	}
@@ -51,7 +51,15 @@ func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([
 
 // Scan implements store.Rows.
 func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	p := s.partitionOf(r.Slot)
+	found, err := s.scans().one(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return found[0], nil
+}
+
+// scanAt scans a range at its best owner.
+func (s *Store) scanAt(ctx context.Context, p store.Partition, r store.Range) ([]store.Entry, error) {
 	if s.plainly(ctx, p) {
 		if out, err := s.scanLocal(r); err == nil && s.serves(p) {
 			return out, nil
@@ -75,7 +83,7 @@ func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 
 // Count implements store.Rows.
 func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
-	counts, err := s.countAt(ctx, s.partitionOf(r.Slot), []store.Range{r})
+	counts, err := s.counts().one(ctx, r)
 	if err != nil {
 		return 0, err
 	}

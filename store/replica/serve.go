@@ -70,7 +70,6 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 }
 
 func (s *Store) handleRange(ctx context.Context, r store.Range, request readRequest) (reply readReply, err error) {
-	track(s.tracker, groupOfRange, r)
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
 		switch {
 		case request.Count:
@@ -97,7 +96,6 @@ func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, 
 		}
 		ks[i] = k
 	}
-	track(s.tracker, groupOfKey, ks...)
 	var rows []crdt.Row
 	err := s.readHere(ctx, request.Partition, request.Demand, func() (err error) {
 		rows, err = s.getLocal(ks)
@@ -116,7 +114,6 @@ func (s *Store) handleCounts(ctx context.Context, request readRequest) (reply re
 			return readReply{}, errMalformed
 		}
 	}
-	track(s.tracker, groupOfRange, request.Counted...)
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
 		reply.Counts, err = s.countLocal(request.Counted)
 		return err
@@ -221,7 +218,7 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 	if len(reply.Rows) != len(ks) {
 		return nil, errMalformed
 	}
-	readAt(ctx, s, node, groupOfKey, ks...)
+	untracked(ctx, s, groupOfKey, ks...)
 	rows := make([]crdt.Row, len(ks))
 	for i, b := range reply.Rows {
 		row, _, err := crdt.ConsumeRow(b)
@@ -235,7 +232,7 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 
 // countRemote counts ranges on another node.
 func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, rs []store.Range) ([]int, error) {
-	defer readAt(ctx, s, node, groupOfRange, rs...)
+	defer untracked(ctx, s, groupOfRange, rs...)
 	var reply readReply
 	err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: rs}, &reply)
 	if err != nil || len(reply.Counts) == len(rs) {
@@ -259,7 +256,7 @@ func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partiti
 	if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Range: &r}, &reply); err != nil {
 		return nil, err
 	}
-	readAt(ctx, s, node, groupOfRange, r)
+	untracked(ctx, s, groupOfRange, r)
 	return reply.entries()
 }
 

@@ -17,6 +17,7 @@ import (
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/ring"
+	"grapevine/store/rowcache"
 )
 
 // Config configures a Store. All fields without a stated default are required.
@@ -46,6 +47,8 @@ type Config struct {
 	// family is sent to its coordinator. A family that earlier builds do not know needs a
 	// later one, since nobody would derive its consequences there. Nil means 1 for all.
 	WriteVersion func(store.Family) int
+	// Cached reports whether brief requests may read a family from the cache of rows. Nil means all.
+	Cached func(store.Family) bool
 	// Invalidate is called with the keys of all changed rows.
 	Invalidate store.Invalidator
 	// Beside, if not nil, keeps other data by the same placement.
@@ -127,7 +130,9 @@ type Store struct {
 	guard      guard
 	seldom     rate.Sometimes // limits warnings about peers that run a later build
 	refusals   refusals
-	tracker    *tracker
+	cache      *rowcache.Cache
+	commits    atomic.Uint64 // the position of local changes in cache
+	feeds      feeds
 	subscriber *subscriber
 
 	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
@@ -154,7 +159,7 @@ func Open(cfg Config) (*Store, error) {
 		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
 		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
-		tracker: newTracker(), subscriber: newSubscriber(),
+		feeds: feeds{to: map[p2p.NodeID]*feed{}}, cache: must(rowcache.New(cacheBytes)), subscriber: newSubscriber(),
 	}
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -187,6 +192,9 @@ func (c *Config) setDefaults() {
 	}
 	if c.WriteVersion == nil {
 		c.WriteVersion = func(store.Family) int { return 1 }
+	}
+	if c.Cached == nil {
+		c.Cached = func(store.Family) bool { return true }
 	}
 	if c.Stamp == nil {
 		c.Stamp = func(store.Key) uint64 { return 0 }
@@ -233,7 +241,10 @@ func (s *Store) register() {
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
-	handle(s, protoInvalidations, unlessDraining(s, s.handleInvalidations))
+	handle(s, protoRenew, unlessDraining(s, s.handleRenew))
+	handle(s, protoFill, unlessDraining(s, s.handleFill))
+	handle(s, protoFeed, s.handleFeed)
+	handle(s, protoFlush, s.handleFlush)
 	for version := range Wire {
 		handle(s, writeProtocol(version+1), unlessDraining(s, s.handleWrite))
 	}

@@ -3,6 +3,7 @@ package replica_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -13,69 +14,64 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
-	"grapevine/store/replica"
 )
 
-// keeper is a cache of remote rows, as store.Subscriptions describes it.
+// keeper reads a node's rows as requests do.
 type keeper struct {
-	store *replica.Store
-
-	mu   sync.Mutex
-	rows map[store.Key]kept
+	cluster *cluster
+	node    p2p.NodeID
 }
 
-type kept struct {
-	value   string
-	version uint64
-}
-
-func newKeeper(s *replica.Store) *keeper { return &keeper{store: s, rows: map[store.Key]kept{}} }
-
-// read returns a row's value in a new request of a session, and whether it was cached.
-func (k *keeper) read(token string, of store.Key) (value string, cached bool, err error) {
-	ctx, request := session(store.Default, token)
-	request.Brief = true
-	cacheable := k.store.Subscribed(ctx, of.Slot)
-	version := k.store.Version(of.Slot, of.Family)
-	k.mu.Lock()
-	had := k.rows[of]
-	k.mu.Unlock()
-	if cacheable && had.version == version && version != 0 {
-		return had.value, true, nil
-	}
-	rows, err := k.store.GetMany(ctx, []store.Key{of})
+// read returns a row's value in a new request of a session.
+func (k keeper) read(token string, of store.Key) (value string, err error) {
+	rows, err := k.cluster.on(k.node).GetMany(brief(token), []store.Key{of})
 	if err != nil {
-		return "", false, err
+		return "", err
 	}
 	birth, _ := rows[0].Last()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if cacheable {
-		k.rows[of] = kept{string(birth.Value), version}
-	}
-	return string(birth.Value), false, nil
+	return string(birth.Value), nil
 }
 
-// shows checks that a row is read as want.
-func (k *keeper) shows(t *testing.T, token string, of store.Key, want string) (cached bool) {
-	t.Helper()
-	got, cached, err := k.read(token, of)
+func brief(token string) context.Context {
+	ctx, request := session(store.Default, token)
+	request.Brief = true
+	return ctx
+}
+
+// fetches returns how many requests for rows the node sends to each peer during a call.
+func (k keeper) fetches(during func()) map[p2p.NodeID]int64 {
+	reads := k.cluster.readsBy(k.node, during)
+	for flow, volume := range k.cluster.net.Traffic() {
+		if flow.From == k.node && flow.Protocol == "replica/renew/4" {
+			reads[flow.To] -= volume.Messages
+		}
+	}
+	maps.DeleteFunc(reads, func(_ p2p.NodeID, n int64) bool { return n == 0 })
+	return reads
+}
+
+// shows checks that a row is read as want, and reports whether it came from the cache.
+func (k keeper) shows(token string, of store.Key, want string) (cached bool) {
+	k.cluster.t.Helper()
+	var got string
+	var err error
+	cached = len(k.fetches(func() { got, err = k.read(token, of) })) == 0
 	if err != nil || got != want {
-		t.Errorf("%v is read as %q (cached: %v), %v; want %q", of, got, cached, err, want)
+		k.cluster.t.Errorf("%s reads %v as %q (cached: %v), %v; want %q", k.node, of, got, cached, err, want)
 	}
 	return cached
 }
 
 // keeps checks that a row is read as want, and soon from the cache.
-func (k *keeper) keeps(t *testing.T, token string, of store.Key, want string) {
-	t.Helper()
+func (k keeper) keeps(token string, of store.Key, want string) {
+	k.cluster.t.Helper()
 	for range 50 {
-		if k.shows(t, token, of, want) {
+		if k.shows(token, of, want) {
 			return
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	t.Errorf("%v is never cached", of)
+	k.cluster.t.Errorf("%v is never cached", of)
 }
 
 func everywhere() context.Context {
@@ -83,64 +79,167 @@ func everywhere() context.Context {
 	return ctx
 }
 
-// subscribing runs a test in which the first of five nodes has cached a row as "first". Its source is
-// the first of the owners.
-func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID)) {
+// lease is the longest that a node uses cached rows without hearing from their source.
+const lease = time.Second
+
+// subscribing runs a test in which the first of five nodes has cached a row as "first", with a new lease.
+// Its source is the first of the owners.
+func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID)) {
 	t.Helper()
 	simulate(t, 5, options, func(c *cluster) {
 		k, owners, _ := c.away()
 		c.write(everywhere(), owners[0], put(k, "first"))
-		cache := newKeeper(c.on(id(0)))
-		cache.keeps(t, "", k, "first")
-		reads := c.readsBy(id(0), func() { cache.shows(t, "", k, "first") })
+		cache := keeper{c, id(0)}
+		cache.keeps("", k, "first")
+		time.Sleep(lease)
+		reads := c.readsBy(id(0), func() { _, _ = cache.read("", k) })
 		owners = slices.SortedFunc(slices.Values(owners), func(a, b p2p.NodeID) int { return int(reads[b] - reads[a]) })
 		if len(reads) != 1 || reads[owners[0]] != 1 {
-			t.Fatalf("a cached row took the requests %v", reads)
+			t.Fatalf("a cached row whose lease had ended took the requests %v", reads)
 		}
 		test(c, cache, k, owners)
 	})
 }
 
-func TestACachedRowIsInvalidatedBeforeItsChangeIsAcknowledged(t *testing.T) {
+func TestOwnersPushChangedAndNewRowsToTheNodesThatCacheThem(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
-		for i := range 20 {
-			value := strconv.Itoa(i)
-			c.write(everywhere(), owners[i%3], put(k, value))
-			cache.keeps(t, "", k, value)
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+		later := key(int(k.Slot), k.Sort+"-later")
+		for i, step := range []struct {
+			write store.Write
+			want  string
+		}{{put(k, "second"), "second"}, {put(later, "new"), "new"}, {remove(k), ""}, {put(k, "again"), "again"}} {
+			c.write(c.t.Context(), owners[i%3], step.write)
+			time.Sleep(50 * time.Millisecond)
+			if !cache.shows("", step.write.Mutations[0].Key, step.want) {
+				t.Errorf("change %d had to be fetched", i)
+			}
 		}
+	})
+}
+
+func TestScansAndCountsAreCachedAndFollowChanges(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+		r := store.Range{Slot: k.Slot, Family: k.Family, Prefix: "a/", Limit: 100}
+		c.on(id(0)).Prefetch(brief(""), []store.Read{store.CountRead(r)})
+		for n := 1; n <= 5; n++ {
+			c.write(everywhere(), owners[1], put(key(int(k.Slot), fmt.Sprint("a/", n)), "v"))
+			reads := cache.fetches(func() {
+				count, err := c.on(id(0)).Count(brief(""), r)
+				entries, failed := c.on(id(0)).Scan(brief(""), r)
+				if count != n || len(entries) != n || err != nil || failed != nil {
+					t.Errorf("%d rows: counted %d, %v; scanned %d, %v", n, count, err, len(entries), failed)
+				}
+			})
+			if len(reads) > 0 {
+				t.Errorf("%d rows took %v", n, reads)
+			}
+		}
+	})
+}
+
+func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
+	t.Parallel()
+	subscribing(t, trusting, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+		for i := range 40 { // more than are pushed at once
+			c.write(everywhere(), owners[i%3], put(k, strconv.Itoa(i)))
+			cache.shows("", k, strconv.Itoa(i))
+		}
+		c.net.Cut(id(0), owners[0])
 		c.write(everywhere(), owners[1], remove(k))
-		cache.keeps(t, "", k, "")
-		c.write(everywhere(), owners[1], put(store.Key{Slot: k.Slot, Family: recent, Sort: k.Sort}, "of another family"))
-		c.write(everywhere(), owners[1], put(key(int(k.Slot)+1, k.Sort), "of another slot"))
-		if !cache.shows(t, "", k, "") {
-			t.Error("the row was recalled for others")
+		cache.shows("", k, "")
+	})
+}
+
+func TestANodeReadsWhatWasWrittenThroughItWithoutASession(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, _ []p2p.NodeID) {
+		for i := range 40 {
+			c.write(brief(""), id(0), put(k, strconv.Itoa(i)))
+			time.Sleep(25 * time.Millisecond) // for the third copy
+			cache.shows("", k, strconv.Itoa(i))
 		}
+	})
+}
+
+func TestManyChangesAreBatched(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+		c.net.ResetTraffic()
+		began := time.Now()
+		for i := range 500 {
+			c.write(c.t.Context(), owners[0], put(k, strconv.Itoa(i)))
+			_, _ = cache.read("", k)
+		}
+		var messages int64
+		for flow, volume := range c.net.Traffic() {
+			if flow.From == id(0) || flow.To == id(0) {
+				messages += volume.Messages
+			}
+		}
+		if took := time.Since(began); messages > 25+int64(12*took.Seconds()) {
+			t.Errorf("%d messages for 500 changes and reads in %v", messages, took)
+		}
+		time.Sleep(250 * time.Millisecond)
+		cache.shows("", k, "499")
+	})
+}
+
+func TestRowsThatNobodyReadsAreNoLongerPushed(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+		other := store.Key{Slot: k.Slot, Family: recent, Sort: "keeps the lease"}
+		pushes := func() (messages int64) {
+			c.net.ResetTraffic()
+			for i := range 100 {
+				c.write(c.t.Context(), owners[0], put(k, strconv.Itoa(i)))
+				_, _ = cache.read("", other)
+				time.Sleep(20 * time.Millisecond)
+			}
+			for flow, volume := range c.net.Traffic() {
+				if flow.Protocol == "replica/feed/4" {
+					messages += volume.Messages
+				}
+			}
+			return messages
+		}
+		if first, _, last := pushes(), pushes(), pushes(); first == 0 || last > 0 {
+			t.Errorf("%d pushes at first, and %d in the end", first, last)
+		}
+		cache.keeps("", k, "99")
 	})
 }
 
 func TestSubscriptionsCostNothingWithoutReadersAndOneRequestForMany(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
 		if reads := c.readsBy(id(0), func() { time.Sleep(time.Minute) }); len(reads) > 0 {
 			t.Errorf("an idle node asks %v", reads)
 		}
 		reads := c.readsBy(id(0), func() {
 			var readers sync.WaitGroup
 			for range 100 {
-				readers.Go(func() { cache.shows(t, "", k, "first") })
+				readers.Go(func() { _, _ = cache.read("", k) })
 			}
 			readers.Wait()
 		})
 		if len(reads) != 1 || reads[owners[0]] > 2 {
 			t.Errorf("100 readers ask %v", reads)
 		}
+		for range 100 {
+			began := time.Now()
+			if cache.shows("", k, "first"); time.Since(began) > 0 {
+				t.Fatal("a steady reader waits for a renewal")
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
 	})
 }
 
 func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, _ *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, _ keeper, k store.Key, owners []p2p.NodeID) {
 		for _, r := range []*store.Request{nil, {}, {Brief: true, Consistency: store.Quorum}} {
 			if c.on(id(0)).Subscribed(store.WithRequest(c.t.Context(), r), k.Slot) {
 				t.Errorf("%+v uses a subscription", r)
@@ -154,43 +253,49 @@ func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 
 func TestASessionUsesACacheOnlyIfItsSourceHasTheSessionsWrites(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, request := session(store.Default, "")
 		c.write(ctx, owners[1], put(k, "second"))
 		for range 5 {
-			cache.shows(t, request.Token(), k, "second")
+			cache.shows(request.Token(), k, "second")
 		}
 		c.net.Heal()
-		cache.keeps(t, request.Token(), k, "second")
+		cache.keeps(request.Token(), k, "second")
 	})
 }
 
-func TestWhatAnotherOwnerAnswersIsNotCached(t *testing.T) {
+func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+		unread := store.Key{Slot: k.Slot, Family: recent, Sort: k.Sort}
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, _ := session(1, "")
-		c.write(ctx, owners[0], put(k, "second"))
+		c.write(ctx, owners[0], put(unread, "on the source alone"))
 		slow := func(_, to p2p.NodeID, protocol string) {
-			if to == owners[0] && protocol != "replica/recall/2" {
+			if to == owners[0] && protocol != "replica/renew/4" {
 				time.Sleep(200 * time.Millisecond)
 			}
 		}
 		c.calling.Store(&slow)
-		cache.shows(t, "", k, "first") // by a hedge
+		version := c.on(id(0)).Version(k.Slot, recent)
+		cache.shows("", unread, "") // by a hedge
+		if c.on(id(0)).Version(k.Slot, recent) == version {
+			t.Error("the version still holds")
+		}
 		c.calling.Store(nil)
-		cache.keeps(t, "", k, "second")
+		cache.keeps("", unread, "on the source alone")
 	})
 }
 
-func TestASubscriptionSurvivesWhatBefallsItsSource(t *testing.T) {
+func TestARowIsStaleForNoLongerThanTheLeaseWhateverBefallsItsSource(t *testing.T) {
 	t.Parallel()
 	for name, befall := range map[string]func(*cluster, p2p.NodeID){
-		"hangs":    (*cluster).hang,
-		"crashes":  (*cluster).crash,
-		"drains":   func(c *cluster, source p2p.NodeID) { c.on(source).Drain() },
-		"restarts": func(c *cluster, source p2p.NodeID) { c.crash(source); c.start(source); c.settle() },
+		"hangs":         (*cluster).hang,
+		"crashes":       (*cluster).crash,
+		"drains":        func(c *cluster, source p2p.NodeID) { c.on(source).Drain() },
+		"ends its feed": func(c *cluster, source p2p.NodeID) { c.on(source).AbortFeeds() },
+		"restarts":      func(c *cluster, source p2p.NodeID) { c.crash(source); c.start(source); c.settle() },
 		"leaves": func(c *cluster, source p2p.NodeID) {
 			if err := c.on(source).Leave(); err != nil {
 				c.t.Fatal(err)
@@ -200,17 +305,16 @@ func TestASubscriptionSurvivesWhatBefallsItsSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+			subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
 				befall(c, owners[0])
+				befell := time.Now()
 				c.write(c.t.Context(), owners[1], put(k, "second"))
-				time.Sleep(100 * time.Millisecond) // for the third copy
+				time.Sleep(time.Until(befell.Add(lease)))
 				began := time.Now()
-				if cache.shows(t, "", k, "second"); time.Since(began) > time.Second/2 {
+				if cache.shows("", k, "second"); time.Since(began) > time.Second/2 {
 					t.Errorf("the read took %v", time.Since(began))
 				}
-				if c.on(id(0)).Version(k.Slot) != 0 { // unless it is an owner now
-					cache.keeps(t, "", k, "second")
-				}
+				cache.keeps("", k, "second")
 			})
 		})
 	}
@@ -218,32 +322,29 @@ func TestASubscriptionSurvivesWhatBefallsItsSource(t *testing.T) {
 
 func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
 		c.serves(c.fill(50, "so that the others are known to be quick"))
 		c.net.SetLink(owners[0], id(0), simnet.Conditions{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
-		cache.keeps(t, "", k, "first")
-		if reads := c.readsBy(id(0), func() { cache.keeps(t, "", k, "first") }); reads[owners[0]] > 0 {
+		read := func() {
+			for range 50 {
+				_, _ = cache.read("", k)
+				time.Sleep(100 * time.Millisecond)
+			}
+		}
+		read()
+		if reads := c.readsBy(id(0), read); reads[owners[0]] > 0 {
 			t.Errorf("it is still asked: %v", reads)
 		}
-	})
-}
-
-func TestWhoMissesTooManyInvalidationsStartsAfresh(t *testing.T) {
-	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache *keeper, k store.Key, owners []p2p.NodeID) {
-		c.write(everywhere(), owners[1], put(k, "second"))
-		c.on(owners[0]).InvalidateMany()
-		cache.keeps(t, "", k, "second")
 	})
 }
 
 func TestNothingIsCachedFromEarlierBuilds(t *testing.T) {
 	t.Parallel()
 	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
-		cache, k := newKeeper(c.on(other)), key(slot, "k")
+		cache, k := keeper{c, other}, key(slot, "k")
 		for i := range 20 {
 			c.write(everywhere(), owners[0], put(k, strconv.Itoa(i/4)))
-			if cache.shows(t, "", k, strconv.Itoa(i/4)) {
+			if cache.shows("", k, strconv.Itoa(i/4)) {
 				t.Error("it was cached")
 			}
 			time.Sleep(300 * time.Millisecond)
@@ -257,32 +358,27 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 	underFaults(t, 20, func(seed int) int { return 4 + seed%3 }, func(t *testing.T, c *cluster, seed uint64) {
 		s := &storm{cluster: c, rng: rand.New(rand.NewPCG(seed, 4)), next: len(c.nodes), shared: []*shared{{key: key(1, "shared")}}}
 		ks := []store.Key{key(0, "a"), key(20000, "b"), key(40000, "c"), key(60000, "d")}
-		caches := map[*replica.Store]*keeper{}
-		all := func(do func(*keeper)) *sync.WaitGroup {
+		all := func(do func(keeper)) *sync.WaitGroup {
 			var readers sync.WaitGroup
 			for _, n := range c.running() {
-				if caches[n.store] == nil {
-					caches[n.store] = newKeeper(n.store)
-				}
-				cache := caches[n.store]
-				readers.Go(func() { do(cache) })
+				readers.Go(func() { do(keeper{c, n.id}) })
 			}
 			return &readers
 		}
 		for step := range 100 {
 			s.act(step)
 			k, value, up := ks[s.rng.IntN(len(ks))], fmt.Sprint("value-", step), c.running()
-			readers := all(func(cache *keeper) {
+			readers := all(func(cache keeper) {
 				for range 3 {
-					_, _, _ = cache.read("", k) // it may be anything, and must not stay cached
+					_, _ = cache.read("", k) // it may be anything, and must not stay cached
 				}
 			})
 			ctx, request := session(store.Default, "")
 			receipt, err := up[s.rng.IntN(len(up))].store.Write(ctx, put(k, value))
 			readers.Wait()
-			all(func(cache *keeper) {
-				got, cached, _ := cache.read(request.Token(), k)
-				if err == nil && receipt.Copies > 0 && cached && got != value {
+			all(func(cache keeper) {
+				got, failed := cache.read(request.Token(), k)
+				if err == nil && receipt.Copies > 0 && failed == nil && got != value {
 					t.Errorf("a session that wrote %s reads %s", value, got)
 				}
 			}).Wait()
@@ -290,11 +386,9 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 		s.idle()
 		for _, k := range ks {
 			want := c.value(c.t.Context(), c.running()[0].id, k)
-			all(func(cache *keeper) {
-				if cache.shows(t, "", k, want); cache.store.Version(k.Slot) != 0 {
-					cache.keeps(t, "", k, want)
-				}
-			}).Wait()
+			for _, n := range c.running() {
+				keeper{c, n.id}.keeps("", k, want)
+			}
 		}
 	})
 }

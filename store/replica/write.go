@@ -64,6 +64,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		request.Record(receipt)
+		s.afterWrite(ctx, p, w)
 	}
 	return receipt, err
 }

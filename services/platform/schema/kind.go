@@ -27,6 +27,21 @@ func Kinds() iter.Seq2[store.Family, Kind] {
 // Rows.ScanIndex.
 func Indexed(f store.Family) bool { return kinds[f].Trait == indexed }
 
+// Cached reports whether requests may read a family from the cache of rows. These are the families from which
+// pages and profiles are made. Others are rarely read twice, or decide what a write does.
+func Cached(f store.Family) bool {
+	switch f {
+	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyName,
+		FamilyFollowing, FamilyFollower, FamilyApplied, FamilyApplicant, FamilyAgreed, FamilyAsked, FamilyBlock, FamilyBlockedBy, FamilyMute,
+		FamilyPost, FamilyAuthorPost, FamilyHome, FamilyMerged, FamilyTagged, FamilyFollowedTag, FamilyMentioned, FamilyPinned,
+		FamilyLiked, FamilyLike, FamilyReposted, FamilyRepost, FamilyBookmarked, FamilyReply, FamilyUncounted, FamilyDiscounted, FamilyVote,
+		FamilyNotification, FamilyNotificationRead, FamilyNotifyPreference, FamilyQuote, FamilyEdited, FamilyPollEnded, FamilyContentFilter, FamilyMutedThread:
+		return true
+	default:
+		return false
+	}
+}
+
 // Stamp returns a number that grows with the time of the post in a key, for the rows that new
 // posts make most of, and 0 for others.
 func Stamp(k store.Key) (stamp uint64) {

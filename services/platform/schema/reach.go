@@ -77,6 +77,21 @@ func Surely(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row
 	return found, err
 }
 
+// fewRows is more rows than most accounts have in any of the families of ReaderRows.
+const fewRows = 512
+
+// ReaderRows returns reads of the rows that decide how any page looks to a user, for Subscriptions.Prefetch.
+func ReaderRows(user string) []store.Read {
+	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
+	for _, family := range [...]store.Family{
+		FamilyFollowing, FamilyMerged, FamilyFollowedTag, FamilyBlock, FamilyBlockedBy, FamilyMute, FamilyLiked, FamilyReposted, FamilyBookmarked,
+		FamilyContentFilter, FamilyMutedThread,
+	} {
+		reads = append(reads, store.RangeRead(Of(family, user, "", true, fewRows)))
+	}
+	return reads
+}
+
 // ScanEach scans some ranges at once: each may take a round trip.
 func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]store.Entry, error) {
 	found := make([][]store.Entry, len(rs))

@@ -1,0 +1,172 @@
+// Package rowcache keeps the rows that requests have read in memory, and keeps them up to date as
+// they change. It remembers which ranges of keys it knows completely, so it also answers scans,
+// counts and reads of absent rows.
+//
+// With the first read of a family in a slot it learns the last key there, and from then on keeps all
+// rows that are added after it. Ids sort by time, so an author's new posts and their likes are in the cache
+// before anybody asks for them.
+//
+// The caller must pass on every change of the rows, in order. Each has a position, which grows. If it
+// cannot, it uses another version for these rows from then on, which voids what was cached.
+package rowcache
+
+import (
+	"slices"
+
+	"github.com/maypok86/otter/v2"
+
+	"grapevine/crdt"
+	"grapevine/store"
+)
+
+// Cache is bounded, and safe for concurrent use. Callers must not modify the rows that they pass or get.
+type Cache struct {
+	groups *otter.Cache[uint32, weighed]
+}
+
+// weighed is a group with its size at some moment.
+type weighed struct {
+	*group
+	bytes uint32
+}
+
+// New returns a cache of about maxBytes.
+func New(maxBytes uint64) (*Cache, error) {
+	groups, err := otter.New(&otter.Options[uint32, weighed]{
+		MaximumWeight: maxBytes,
+		Weigher:       func(_ uint32, w weighed) uint32 { return w.bytes },
+		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
+	})
+	return &Cache{groups}, err
+}
+
+func keyOf(slot store.Slot, family store.Family) uint32 { return uint32(family)<<16 | uint32(slot) }
+
+// Bytes estimates the memory that the cache takes.
+func (c *Cache) Bytes() uint64 { return c.groups.WeightedSize() }
+
+// Answer is the answer to a read: the member for its kind is set.
+type Answer struct {
+	Row     crdt.Row
+	Entries []store.Entry
+	Count   int
+}
+
+// Answer answers a read, if the cache can.
+func (c *Cache) Answer(read store.Read, version uint64) (a Answer, ok bool) {
+	g, ok := c.groups.GetIfPresent(keyOf(read.Slot, read.Family))
+	if !ok || g.version != version {
+		return a, false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.unread = 0
+	if read.Kind == store.ReadRow {
+		a.Row, ok = g.get(read.Prefix)
+		return a, ok
+	}
+	rows, ok := g.scan(read.Range)
+	if a.Count = len(rows); ok && read.Kind == store.ReadRange && len(rows) > 0 {
+		if a.Entries = slices.Clone(rows); read.Reverse {
+			slices.Reverse(a.Entries)
+		}
+	}
+	return a, ok
+}
+
+// Result is what a read has found in the store.
+type Result struct {
+	// Entries are the existing rows, in the order of the read. For a large count they are left out.
+	Entries []store.Entry
+	Count   int
+	// Last is the greatest sort key of the family in the slot, "" if there is none. It is set if HasLast.
+	Last    string
+	HasLast bool
+}
+
+// Answer returns the answer to the read.
+func (r Result) Answer() Answer {
+	a := Answer{Entries: r.Entries, Count: r.Count}
+	if len(r.Entries) > 0 {
+		a.Row = r.Entries[0].Row
+	}
+	return a
+}
+
+// Fill is a read from the store whose result is to be cached.
+type Fill struct {
+	// WantsLast says that the result should have the last key.
+	WantsLast bool
+
+	cache *Cache
+	group *group
+	read  store.Read
+}
+
+// Begin must be called before the store is read.
+func (c *Cache) Begin(read store.Read, version uint64) Fill {
+	g, _ := c.groups.Compute(keyOf(read.Slot, read.Family), func(old weighed, found bool) (weighed, otter.ComputeOp) {
+		if found && old.version == version {
+			return old, otter.CancelOp
+		}
+		return weighed{&group{version: version}, groupBytes}, otter.WriteOp
+	})
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return Fill{WantsLast: !g.hasLast, cache: c, group: g.group, read: read}
+}
+
+// End caches a result that reflects all changes up to a position, unless a later one has arrived.
+func (f Fill) End(result Result, position uint64) {
+	g := f.group
+	g.mu.Lock()
+	if g.changed <= position {
+		g.learn(f.read, result)
+	}
+	f.cache.unlock(keyOf(f.read.Slot, f.read.Family), g)
+}
+
+// Apply passes on a change. Row returns the new state, in memory that the cache may keep; it is called
+// only if that is needed. Apply reports whether the cache wants further changes of the family in the slot.
+func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64) (wanted bool) {
+	key := keyOf(k.Slot, k.Family)
+	held, ok := c.groups.GetEntryQuietly(key)
+	if !ok || held.Value.version != version {
+		return false
+	}
+	g := held.Value.group
+	g.mu.Lock()
+	g.changed = position
+	if g.unread++; g.unread > maxUnread {
+		g.content = content{}
+		g.mu.Unlock()
+		c.groups.Invalidate(key)
+		return false
+	}
+	if g.known.has(k.Sort) {
+		g.change(store.Entry{Key: k, Row: row()})
+	}
+	c.unlock(key, g)
+	return true
+}
+
+// unlock ends a modification of a group. If its size has changed by an eighth, it is weighed again.
+func (c *Cache) unlock(key uint32, g *group) {
+	if g.overgrown() {
+		g.content = content{}
+	}
+	size := g.size()
+	reweigh := max(size-g.weighed, g.weighed-size) > size/8
+	if reweigh {
+		g.weighed = size
+	}
+	g.mu.Unlock()
+	if reweigh {
+		c.groups.ComputeIfPresent(key, func(old weighed) (weighed, otter.ComputeOp) {
+			if old.group != g { // it was evicted, and may have missed changes since
+				return old, otter.CancelOp
+			}
+			return weighed{g, uint32(size)}, otter.WriteOp
+		})
+	}
+}
