@@ -78,15 +78,18 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 	if len(in.Poll.Options) > 0 {
 		n.Poll = &social.NewPoll{Options: in.Poll.Options, Multiple: in.Poll.Multiple, EndsAt: at.Add(time.Duration(in.Poll.ExpiresIn) * time.Second)}
 	}
-	if in.Visibility == "" {
+	if in.Visibility == "" || in.Language == "" || in.Sensitive == nil {
 		defaults, err := c.f.Users.PostingDefaults(c.ctx, c.who, c.who.User)
-		if err != nil {
+		if err != nil && (in.Visibility == "" || unlessUnavailable(err) != nil) { // only the visibility must not be guessed
 			return n, err
 		}
 		n.Visibility, n.Language = defaults.Visibility, cmp.Or(n.Language, defaults.Language)
-		n.Sensitive = n.Sensitive || in.Sensitive == nil && defaults.Sensitive
-	} else if n.Visibility, err = parseVisibility("visibility", in.Visibility); err != nil {
-		return n, err
+		n.Sensitive = *cmp.Or(in.Sensitive, &defaults.Sensitive)
+	}
+	if in.Visibility != "" {
+		if n.Visibility, err = parseVisibility("visibility", in.Visibility); err != nil {
+			return n, err
+		}
 	}
 	if n.Visibility.Open() && in.QuotePolicy != "" && in.QuotePolicy != "public" {
 		return n, unsupported("limiting who may quote a post")
