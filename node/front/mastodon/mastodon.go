@@ -114,6 +114,8 @@ func (f *Front) routes() {
 	f.scheduledRoutes()
 	f.mediaRoutes()
 	f.listRoutes()
+	f.searchRoutes()
+	f.discoveryRoutes()
 	f.reportRoutes()
 	f.unsupportedRoutes()
 

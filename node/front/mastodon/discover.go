@@ -1,0 +1,56 @@
+package mastodon
+
+import "grapevine/services/social"
+
+func (f *Front) discoveryRoutes() {
+	f.handle("GET /api/v1/trends", visitor, "", f.trendingTags)
+	f.handle("GET /api/v1/trends/tags", visitor, "", f.trendingTags)
+	f.handle("GET /api/v1/suggestions", member, "read:accounts", func(c *call) (any, error) { return c.suggested() })
+	f.handle("GET /api/v2/suggestions", member, "read:accounts", f.suggestions)
+}
+
+func (f *Front) trendingTags(c *call) (any, error) {
+	trending, err := pageByOffset(c, social.DefaultTrends, func(social.Cut) (social.Page[social.TrendingTag], error) {
+		all, _, err := f.Trends.Tags(c.ctx, social.MaxPage)
+		return social.Page[social.TrendingTag]{Items: all}, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	names := make([]string, len(trending))
+	for i, t := range trending {
+		names[i] = t.Tag
+	}
+	return c.tags(names)
+}
+
+// suggested returns accounts that those whom the viewer follows follow.
+func (c *call) suggested() ([]*account, error) {
+	found, err := pageByOffset(c, accountPage, func(cut social.Cut) (social.Page[social.Suggestion], error) {
+		return c.f.Graph.Suggestions(c.ctx, c.who, c.who.User, cut)
+	})
+	if err != nil {
+		return nil, err
+	}
+	users := make([]social.User, len(found))
+	for i, s := range found {
+		users[i] = s.User
+	}
+	return c.accounts(users)
+}
+
+// suggestion is Mastodon's Suggestion. Older apps read Source.
+type suggestion struct {
+	Source  string   `json:"source"`
+	Sources []string `json:"sources"`
+	Account *account `json:"account"`
+}
+
+func (f *Front) suggestions(c *call) (any, error) {
+	accounts, err := c.suggested()
+	all := make([]suggestion, len(accounts))
+	for i, a := range accounts {
+		all[i] = suggestion{Source: "past_interactions", Sources: []string{"friends_of_friends"}, Account: a}
+	}
+	return all, err
+}
