@@ -77,6 +77,8 @@ type Deps struct {
 	// Coordinated is called for every write that this node coordinates; see
 	// replica.Config. It may be nil.
 	Coordinated func(store.Partition, causal.Dot, []store.Entry)
+	// Cached reports whether a family may be read from the cache of rows; nil means schema.Cached.
+	Cached func(store.Family) bool
 	// HashCost is the cost of password hashes; zero means the default.
 	HashCost users.Cost
 	// Webhooks delivers to webhooks; nil means over HTTP.

@@ -274,12 +274,16 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	}
 	n.makeBlocks(metrics)
 	var err error
+	cached := n.deps.Cached
+	if cached == nil {
+		cached = schema.Cached
+	}
 	n.store, err = replica.Open(replica.Config{
 		Self: n.deps.Transport.Self(), Engine: n.deps.Engine,
 		Transport: n.deps.Transport, Broadcaster: n.deps.Broadcaster, Members: n.deps.Members,
 		Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: found(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
-		Indexed: schema.Indexed, Cached: schema.Cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
+		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
 		Beside: n.blocks, KeepChanges: keptChanges,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})

@@ -54,6 +54,9 @@ func (w *world) check(Act) {
 	if w.judgeRows(); w.trace.failed() != nil {
 		return
 	}
+	if w.judgeCaches(); w.trace.failed() != nil {
+		return
+	}
 	w.judgePeople()
 	if w.judgeFollower(); w.trace.failed() != nil {
 		return
@@ -241,6 +244,32 @@ func (w *world) judgeRows() {
 			if f := w.ledger.judge(k, rows[j]); f != nil {
 				w.trace.fail(f.invariant, "%s on %s", f.detail, owner.id)
 				return
+			}
+		}
+	}
+}
+
+// cacheLease is the longest that a node serves a cached row without hearing from its owner.
+const cacheLease = time.Second
+
+// judgeCaches compares what requests read on each node with what the owners have. It leaves all rows in
+// all caches, for the acts that follow.
+func (w *world) judgeCaches() {
+	keys := make([]store.Key, rows)
+	for i := range keys {
+		keys[i] = key(i + 1)
+	}
+	time.Sleep(cacheLease)
+	for _, p := range w.peers {
+		n, _ := p.running()
+		if n == nil {
+			continue
+		}
+		cached, err := n.Store().GetMany(store.WithRequest(context.Background(), &store.Request{Brief: true}), keys)
+		stored, failed := n.Store().GetMany(context.Background(), keys)
+		for i := 0; i < len(keys) && err == nil && failed == nil; i++ {
+			if got, want := describe(cached[i]), describe(stored[i]); got != want {
+				w.trace.fail(CachesCurrent, "%s serves %s as %s, but its owners have %s", p.id, keys[i].Sort, got, want)
 			}
 		}
 	}

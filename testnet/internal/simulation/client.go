@@ -168,9 +168,10 @@ func (s *session) acknowledged(m store.Mutation, seen store.Seen, p promise) {
 	s.own = append(s.own, own{m.Key, seen})
 }
 
+// read reads a row as a request does, which leaves it in the node's cache.
 func (s *session) read(a Act, consistency store.Consistency) {
 	k := key(a.Row)
-	request := &store.Request{Consistency: consistency}
+	request := &store.Request{Consistency: consistency, Brief: true}
 	var row crdt.Row
 	replied, err := s.call(a, request, "a read", func(ctx context.Context, n *node.Node) error {
 		found, err := n.Store().GetMany(ctx, []store.Key{k})

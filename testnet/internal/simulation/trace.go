@@ -28,6 +28,7 @@ const (
 	RowsEqualModel      = "rows-equal-model"      // rows equal those of the model
 	SessionMonotonic    = "session-monotonic"     // a session's reads include its writes
 	ReadsCaughtUp       = "reads-caught-up"       // no replica that lacks writes answers a read
+	CachesCurrent       = "caches-current"        // after its lease, no cache serves a row that has changed
 	BlocksEqual         = "blocks-equal"          // all owners hold the blocks that files use
 	FilesReferred       = "files-referred"        // files go with the objects that have them
 	CopiesRestored      = "copies-restored"       // every partition has all its copies

@@ -18,6 +18,7 @@ import (
 	"grapevine/node/ops/loadgen"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/schema"
 	"grapevine/services/users"
 	"grapevine/store"
 	"grapevine/store/blocks"
@@ -185,7 +186,8 @@ func (w *world) start(p *peer) {
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Secret: config.Secret{1}, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
-		Now: func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
+		Now:    func() time.Time { return time.Now().Add(time.Duration(p.skew.Load())) },
+		Cached: func(f store.Family) bool { return f == family || schema.Cached(f) },
 		Coordinated: func(at store.Partition, d causal.Dot, rows []store.Entry) {
 			w.coordinated(p, at, d, rows)
 		},

@@ -112,6 +112,13 @@ var shown = map[string]simulation.Schedule{
 		simulation.Act{Kind: "add-job", Node: 1, Session: 1, Row: 1},
 		simulation.Act{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that goes away
 	),
+	// Nodes that own no copy have cached rows which are then removed, or which their session then changes.
+	"skip-feed": onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
+	"cache-ignores-session": onNodes(5, slices.Concat(
+		putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2),
+		[]simulation.Act{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
+		writeAndRead(),
+	)...),
 	// A node that nobody can tell of it writes again after its disk was rolled back.
 	"trust-old-disk": onNodes(3, slices.Concat(
 		putAll(1),
@@ -136,6 +143,25 @@ func onNodes(nodes int, acts ...simulation.Act) simulation.Schedule {
 func putAll(session int) (acts []simulation.Act) {
 	for row := 1; row <= 9; row++ {
 		acts = append(acts, simulation.Act{Kind: "put", Node: 1, Session: session, Row: row, N: 1, After: 10 * time.Millisecond})
+	}
+	return acts
+}
+
+// eachRow returns an act of one kind for each row.
+func eachRow(kind string, node, session int) (acts []simulation.Act) {
+	for row := 1; row <= 9; row++ {
+		acts = append(acts, simulation.Act{Kind: kind, Node: node, Session: session, Row: row, After: 50 * time.Millisecond})
+	}
+	return acts
+}
+
+// writeAndRead returns acts in which a session writes rows by way of node 1 and reads each on node 2, faster
+// than their changes are pushed.
+func writeAndRead() (acts []simulation.Act) {
+	for i := range 90 {
+		acts = append(acts,
+			simulation.Act{Kind: "put", Node: 1, Session: 1, Row: 1 + i%9, N: 1},
+			simulation.Act{Kind: "read", Node: 2, Session: 1, Row: 1 + i%9})
 	}
 	return acts
 }
