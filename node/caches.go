@@ -24,11 +24,11 @@ func cachesOf(services ...interface {
 }
 
 var (
-	cacheHits      = cacheDesc("hits_total", "Look-ups that found a value in a cache.")
-	cacheMisses    = cacheDesc("misses_total", "Look-ups that found none.")
-	cacheEvictions = cacheDesc("evictions_total", "Values that went from a cache for want of room.")
+	cacheHits      = cacheDesc("hits_total", "Cache hits.")
+	cacheMisses    = cacheDesc("misses_total", "Cache misses.")
+	cacheEvictions = cacheDesc("evictions_total", "Cache evictions.")
 	cacheEntries   = cacheDesc("entries", "Values in a cache.")
-	cacheBytes     = cacheDesc("bytes", "What the values in a cache weigh.")
+	cacheBytes     = cacheDesc("bytes", "Total weight of the values in a cache.")
 )
 
 func cacheDesc(name, help string) *prometheus.Desc {

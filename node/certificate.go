@@ -40,7 +40,7 @@ func openCertificate(certFile, keyFile string, log *slog.Logger, metrics prometh
 		certFile: certFile, keyFile: keyFile, log: log,
 		failures: factory.NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_tls_reload_failures_total",
-			Help: "New certificate files that were not taken up because they are not a good pair.",
+			Help: "New certificate files that were not loaded because the certificate and key do not match.",
 		}),
 	}
 	if _, err := c.load(); err != nil {
@@ -48,7 +48,7 @@ func openCertificate(certFile, keyFile string, log *slog.Logger, metrics prometh
 	}
 	factory.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "grapevine_tls_certificate_expiry_timestamp_seconds",
-		Help: "When the certificate that is served ends, in seconds since 1970.",
+		Help: "When the current certificate expires, in Unix seconds.",
 	}, func() float64 { return float64(c.current.Load().Leaf.NotAfter.Unix()) })
 	return c, nil
 }
@@ -78,9 +78,9 @@ func (c *certificate) watch(ctx context.Context) {
 		switch changed, err := c.load(); {
 		case err != nil:
 			c.failures.Inc()
-			c.log.Error("the new certificate is not taken up; the old one is served on", "error", err, "until", c.current.Load().Leaf.NotAfter)
+			c.log.Error("could not load the new certificate; still serving the old one", "error", err, "until", c.current.Load().Leaf.NotAfter)
 		case changed:
-			c.log.Info("took up a new certificate", "subject", c.current.Load().Leaf.Subject.String(), "until", c.current.Load().Leaf.NotAfter)
+			c.log.Info("loaded a new certificate", "subject", c.current.Load().Leaf.Subject.String(), "until", c.current.Load().Leaf.NotAfter)
 		}
 	}
 }

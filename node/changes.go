@@ -46,22 +46,22 @@ func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 	})
 	readers, err := n.deps.Broadcaster.Join(readersTopic, func(_ p2p.NodeID, message []byte) { n.changes.Hear(message) })
 	if err != nil {
-		return changeFeed{}, fmt.Errorf("the topic of readers of changes: %w", err)
+		return changeFeed{}, fmt.Errorf("change feed consumer topic: %w", err)
 	}
-	n.parts.add("the topic of readers of changes", readers.Close)
-	n.parts.add("news of readers of changes", until(func(ctx context.Context) {
+	n.parts.add("the change feed consumer topic", readers.Close)
+	n.parts.add("change feed consumer updates", until(func(ctx context.Context) {
 		for {
 			select {
 			case message := <-waiting:
 				if err := readers.Publish(ctx, message); err != nil && ctx.Err() == nil {
-					n.log.Debug("other nodes were not told of a reader of changes", "error", err)
+					n.log.Debug("could not announce a change feed consumer to other nodes", "error", err)
 				}
 			case <-ctx.Done():
 				return
 			}
 		}
 	}))
-	n.parts.add("the end of old marks of deletions", n.onceServing(func(ctx context.Context) { n.changes.Sweep(ctx, n.store.ScanIndexHeld, n.leadsSlot) }))
+	n.parts.add("deletion marker cleanup", n.onceServing(func(ctx context.Context) { n.changes.Sweep(ctx, n.store.ScanIndexHeld, n.leadsSlot) }))
 	n.deps.Transport.Handle(protoChanges, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return n.changes.Answer(ctx, request)
 	})

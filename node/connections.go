@@ -47,7 +47,7 @@ func (l *sparingListener) Accept() (net.Conn, error) {
 	for l.room != nil && !l.closed.Load() && !l.room() {
 		if time.Since(l.warned) > time.Minute {
 			l.warned = time.Now()
-			l.log.Warn("few file descriptors are left: connections are closed to make room", "do", "raise the limit of open files (ulimit -Hn)")
+			l.log.Warn("running out of file descriptors; closing connections", "do", "raise the open file limit (ulimit -Hn)")
 		}
 		if l.closeIdle(); !l.room() {
 			l.crowded.Store(true)

@@ -21,7 +21,7 @@ const formatFile = "format"
 
 // ErrLaterFormat is returned by New if a later build has written the data directory. The
 // error says what to do.
-var ErrLaterFormat = errors.New("node: the data directory was written by a later build")
+var ErrLaterFormat = errors.New("node: the data directory was written by a newer version")
 
 // claimFormat returns an error if the data directory has a later format. Otherwise it
 // records this build's format. It must be called before anything in the directory is
@@ -33,14 +33,15 @@ func claimFormat(dir string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return writeFormat(dir, path)
 	case err != nil:
-		return fmt.Errorf("format of the data directory: %w", err)
+		return fmt.Errorf("data directory format: %w", err)
 	}
 	format, err := strconv.Atoi(string(bytes.TrimSpace(b)))
 	switch {
 	case err != nil || format < 1:
-		return fmt.Errorf("format of the data directory: %s says %.40q, which is no number: put it back from a backup, or write %d into it if only builds like this one have run here", path, b, DataFormat)
+		return fmt.Errorf("data directory format: %s contains %.40q, which is not a number; restore it from a backup, or write %d into it if only this version has run here", path, b, DataFormat)
 	case format > DataFormat:
-		return fmt.Errorf("%w: %s is of format %d, and this build reads formats up to %d: start the later build again or, to go on with this one, start it with an empty --data and --join, so that it copies what the other nodes have", ErrLaterFormat, dir, format, DataFormat)
+		return fmt.Errorf("%w: %s has format %d, and this version reads formats up to %d; run the newer version again or, to use this one, start it with an "+
+			"empty --data and --join to copy the data from the other nodes", ErrLaterFormat, dir, format, DataFormat)
 	case format < DataFormat:
 		return writeFormat(dir, path)
 	}
@@ -51,11 +52,11 @@ func claimFormat(dir string) error {
 // the new one.
 func writeFormat(dir, path string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("format of the data directory: %w", err)
+		return fmt.Errorf("data directory format: %w", err)
 	}
 	next, err := os.CreateTemp(dir, formatFile+".*")
 	if err != nil {
-		return fmt.Errorf("format of the data directory: %w", err)
+		return fmt.Errorf("data directory format: %w", err)
 	}
 	_, err = fmt.Fprintf(next, "%d\n", DataFormat)
 	err = errors.Join(err, next.Sync(), next.Close())
@@ -63,7 +64,7 @@ func writeFormat(dir, path string) error {
 		err = os.Rename(next.Name(), path)
 	}
 	if err != nil {
-		return fmt.Errorf("format of the data directory: %w", errors.Join(err, os.Remove(next.Name())))
+		return fmt.Errorf("data directory format: %w", errors.Join(err, os.Remove(next.Name())))
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func TestADataDirectoryOfALaterFormatIsRefusedAndLeftAsItIs(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := claimFormat(dir)
-	if !errors.Is(err, ErrLaterFormat) || !strings.Contains(err.Error(), "start the later build again") {
+	if !errors.Is(err, ErrLaterFormat) || !strings.Contains(err.Error(), "run the newer version again") {
 		t.Errorf("got %v", err)
 	}
 	if b, err := os.ReadFile(path); err != nil || string(b) != "999\n" {

@@ -129,7 +129,7 @@ func (n *Node) warnOfOverruled(made ring.Cluster) {
 		{"partition-bits", cmp.Or(n.cfg.PartitionBits, ring.DefaultPartitionBits), int(made.PartitionBits)},
 	} {
 		if given := n.cfg.Given(s.name); given != "" && s.value != s.has {
-			n.log.Warn("a setting has no effect: the cluster was made with another. Leave it out, or give what the cluster has",
+			n.log.Warn("ignoring a setting because the cluster was created with a different value; remove it, or use the cluster's value",
 				"setting", given, "value", s.value, "cluster", s.has)
 		}
 	}

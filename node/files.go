@@ -52,7 +52,7 @@ func (n *Node) startFiles() *files.Service {
 	})
 	uploads := &objects.Expiry{Rows: n.store, Held: n.store.ScanIndexHeld, Leads: n.leadsSlot, Log: n.log, Now: n.deps.Now}
 	for name, run := range map[string]func(context.Context){
-		"the blocks of files": n.blocks.Run, "the scrub of blocks": n.blocks.Scrub, "the care for files": keeper.Run, "the end of old uploads": uploads.Run,
+		"file block replication": n.blocks.Run, "file block scrubbing": n.blocks.Scrub, "file cleanup": keeper.Run, "expired upload cleanup": uploads.Run,
 	} {
 		n.parts.add(name, n.onceServing(run))
 	}
@@ -70,8 +70,8 @@ func (n *Node) problems(others func() []client.HealthProblem) func() []client.He
 			return others()
 		}
 		return append(others(), client.HealthProblem{
-			What: fmt.Sprintf("%d blocks of files are missing on this node, and could not be copied from others yet", missing),
-			Do:   "start the nodes that are down, and free space where disks are full; if all nodes are up, their copies are lost: restore the files from a backup", Severity: client.HealthDegraded,
+			What: fmt.Sprintf("%d file blocks are missing on this node and could not be copied from other nodes yet", missing),
+			Do:   "start the nodes that are down, and free space on full disks; if all nodes are up, the blocks are lost, so restore the files from a backup", Severity: client.HealthDegraded,
 		})
 	}
 }

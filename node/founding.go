@@ -63,7 +63,7 @@ func (n *Node) foundTogether(ctx context.Context) {
 			n.log.Warn("cannot start a cluster", "error", err)
 			continue
 		}
-		n.log.Info("no node of a cluster has been met: this one has started a new cluster. If there is one to join, start it with an empty --data and --join", "cluster", made.ID)
+		n.log.Info("found no existing cluster, so this node started a new one. To join an existing cluster instead, restart with an empty --data and --join", "cluster", made.ID)
 		return
 	}
 }

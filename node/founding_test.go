@@ -125,7 +125,7 @@ func TestANodeWithAClusterOfItsOwnIsNotReadyToServeForAnother(t *testing.T) {
 	defer c.Close()
 	within(t, "it is not ready, and says what to do", func() error {
 		err := c.Ready(t.Context())
-		if err == nil || !strings.Contains(err.Error(), "a cluster of its own, although --join names others") {
+		if err == nil || !strings.Contains(err.Error(), "its own cluster, although --join lists other nodes") {
 			return fmt.Errorf("it says %w", err)
 		}
 		h, err := c.Health(t.Context())

@@ -48,7 +48,7 @@ func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 			s.homeShows(i, late, "second", "first")
 		}
 		for reader, want := range map[string]string{
-			"@bob": "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: the author has so many followers",
+			"@bob": "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: the author has too many followers",
 			"@ada": "the home timeline shows it: it is the reader's own post",
 		} {
 			if err := says(s.explained(1, second+":"+reader), want); err != nil {

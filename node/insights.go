@@ -28,7 +28,7 @@ func (n *Node) startInsights() (*insights.Service, *insights.Census) {
 	n.deps.Transport.Handle(protoInsights, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return counter.Answer(ctx, request)
 	})
-	n.parts.add("the count of insights", until(counter.Run))
+	n.parts.add("insight counting", until(counter.Run))
 	service := insights.New(figured{(*searched)(n)}, n.deps.Now)
 	census := insights.NewCensus(service)
 	n.parts.add("the census", until(census.Run))

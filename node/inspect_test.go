@@ -61,11 +61,11 @@ func TestAnExplanationSaysWhereAThingIsAndWhyItIsNotSeen(t *testing.T) {
 					t.Errorf("%s: %+v", asked, r)
 				}
 			}
-			if strings.Contains(verdict(e), "not yet") || strings.Contains(verdict(e), "does not answer") {
+			if strings.Contains(verdict(e), "not yet up to date") || strings.Contains(verdict(e), "does not answer") {
 				t.Errorf("%s: %s", asked, verdict(e))
 			}
 		}
-		if e := s.explained(2, "@ada:@bob"); len(e.Rows) != 0 || !strings.Contains(verdict(e), "following: no node that answers has anything of it") {
+		if e := s.explained(2, "@ada:@bob"); len(e.Rows) != 0 || !strings.Contains(verdict(e), "following: no reachable node has it") {
 			t.Errorf("ada follows nobody: %+v", e)
 		}
 	})

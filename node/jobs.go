@@ -41,7 +41,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 			return nil, store.ErrUnavailable
 		}
 	})
-	n.parts.add("the job server", n.onceServing(broker.Run))
+	n.parts.add("the job broker", n.onceServing(broker.Run))
 	stopping := func() bool { return n.stopping.Load() || n.draining.Load() }
 	others := &clocks{transport: n.deps.Transport, now: n.deps.Now, known: map[p2p.NodeID]*clock{}}
 	n.jobs = jobs.New(jobs.Config{
@@ -60,7 +60,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 // startOwnJobs starts to do the jobs that the returned service and moderation take on.
 func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
 	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Upgrading: n.upgrading, Now: n.deps.Now}
-	n.parts.add("the cluster's own jobs", until(func(ctx context.Context) {
+	n.parts.add("built-in jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
 			social.PostsQueue: later.Publish, social.ExportsQueue: later.Export, social.ImportsQueue: later.Import, social.HeldQueue: moderators.Lapse,
 			social.MailQueue: n.mail.Work,

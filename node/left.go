@@ -10,7 +10,7 @@ import (
 
 // ErrLeft is returned by New if the node has left its cluster on an operator's request.
 // The error says what to do.
-var ErrLeft = errors.New("this node has left its cluster, and does not come back by itself")
+var ErrLeft = errors.New("this node has left its cluster and will not rejoin automatically")
 
 // leftFile marks the data directory of a node that has left, so that a service which is
 // started again, as after a reboot, does not bring it back.
@@ -22,12 +22,12 @@ func checkLeft(dir string) error {
 	} else if err != nil {
 		return fmt.Errorf("reading the data directory: %w", err)
 	}
-	return fmt.Errorf("%w: the others hold what is in %s, so delete it, and disable the service; to have this machine join again, start it with an empty --data, the secret and --join", ErrLeft, dir)
+	return fmt.Errorf("%w: the other nodes have the data in %s, so delete it and disable the service; to rejoin, start the node with an empty --data, the secret and --join", ErrLeft, dir)
 }
 
 func markLeft(dir string) error {
 	if err := os.WriteFile(filepath.Join(dir, leftFile), nil, 0o600); err != nil {
-		return fmt.Errorf("noting that the node has left: %w", err)
+		return fmt.Errorf("recording that the node has left: %w", err)
 	}
 	return nil
 }

@@ -47,9 +47,9 @@ const logInsTopic = "log-ins"
 func (n *Node) followLogIns() (err error) {
 	n.logIns, err = n.deps.Broadcaster.Join(logInsTopic, func(_ p2p.NodeID, user []byte) { n.live.Doubt(string(user)) })
 	if err != nil {
-		return fmt.Errorf("the topic of log-ins: %w", err)
+		return fmt.Errorf("login topic: %w", err)
 	}
-	n.parts.add("the topic of log-ins", n.logIns.Close)
+	n.parts.add("the login topic", n.logIns.Close)
 	n.addCache(n.live.Invalidate)
 	return nil
 }
@@ -58,7 +58,7 @@ func (n *Node) followLogIns() (err error) {
 func (n *Node) logInEnded(ctx context.Context, user string) {
 	n.live.Doubt(user)
 	if err := n.logIns.Publish(ctx, []byte(user)); err != nil {
-		n.log.Debug("other nodes were not told that a log-in ended", "error", err)
+		n.log.Debug("could not announce a logout to other nodes", "error", err)
 	}
 }
 

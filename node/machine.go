@@ -95,7 +95,7 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err != nil {
 		return err
 	}
-	m.parts.add("the files of the search index", index.Close)
+	m.parts.add("the search index files", index.Close)
 	deps.Index = index
 	if cfg.BackupTo != "" && !cfg.Edge {
 		at, err := archive.ParseLocation(cfg.BackupTo)
@@ -123,10 +123,10 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 		return err
 	}
 	m.parts.add("the node", m.Node.Close)
-	m.parts.add("the estimate of the load", until(func(ctx context.Context) {
+	m.parts.add("load estimation", until(func(ctx context.Context) {
 		m.operator.EstimateLoad(ctx, badgerdb.DefaultMinFreeBytes)
 	}))
-	m.parts.add("the record of the past", until(m.Record))
+	m.parts.add("the load history", until(m.Record))
 	if err := m.serveS3(cfg); err != nil {
 		return err
 	}
@@ -312,10 +312,10 @@ func (m *Machine) Run(ctx context.Context) error {
 	watched := until(func(watch context.Context) {
 		select {
 		case <-m.swim.Displaced():
-			m.log.Error("this node ends", "error", m.swim.DisplacedBy())
+			m.log.Error("shutting down", "error", m.swim.DisplacedBy())
 			cancel(errUnfit)
 		case <-m.engine.Failed():
-			m.log.Error("this node ends", "error", m.engine.Err())
+			m.log.Error("shutting down", "error", m.engine.Err())
 			cancel(errUnfit)
 		case <-watch.Done():
 		}
@@ -340,7 +340,7 @@ func (m *Machine) leave() error {
 	defer cancel()
 	if err := m.swim.Leave(ctx); err != nil {
 		// The others will detect it. If all nodes stop at once, there is nobody to tell.
-		m.log.Debug("the others could not be told", "error", err)
+		m.log.Debug("could not notify the other nodes", "error", err)
 	}
 	return m.swim.Close()
 }
@@ -370,7 +370,7 @@ func (f peersFile) load(log *slog.Logger) []string {
 		err = json.Unmarshal(b, &addrs)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		log.Warn("the remembered peers cannot be read; --join still works", "file", string(f), "error", err)
+		log.Warn("could not read the saved peer list; --join still works", "file", string(f), "error", err)
 	}
 	return addrs
 }
@@ -384,6 +384,6 @@ func (f peersFile) save(addrs []string, log *slog.Logger) {
 		}
 	}
 	if err != nil {
-		log.Warn("the peers cannot be remembered", "file", string(f), "error", err)
+		log.Warn("could not save the peer list", "file", string(f), "error", err)
 	}
 }

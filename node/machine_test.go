@@ -155,10 +155,10 @@ func TestANodeThatIsGivenOtherCopiesOrPartitionsThanItsClusterHasSaysThatTheyHav
 	if log := said(1, 5); !strings.Contains(log, copies) || !strings.Contains(log, bits) {
 		t.Errorf("given others, it says:\n%s", log)
 	}
-	if log := said(2, 3); strings.Contains(log, "has no effect") {
+	if log := said(2, 3); strings.Contains(log, "ignoring a setting") {
 		t.Errorf("given the same, it says:\n%s", log)
 	}
-	if log := said(3, 8); strings.Contains(log, "has no effect") {
+	if log := said(3, 8); strings.Contains(log, "ignoring a setting") {
 		t.Errorf("given none, it says:\n%s", log)
 	}
 }

@@ -27,9 +27,9 @@ type storageMetrics struct{ process procfs.Proc }
 
 var (
 	storageReadDesc = prometheus.NewDesc("grapevine_process_storage_read_bytes_total",
-		"Bytes that were fetched from storage for the process.", nil, nil)
+		"Bytes that the process read from storage.", nil, nil)
 	storageWrittenDesc = prometheus.NewDesc("grapevine_process_storage_written_bytes_total",
-		"Bytes that the process caused to be written to storage.", nil, nil)
+		"Bytes that the process wrote to storage.", nil, nil)
 )
 
 // Describe implements prometheus.Collector.

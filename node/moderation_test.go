@@ -69,7 +69,7 @@ func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
 		queue = w.waiting(0)
 		w.same("appeal they are good "+a.ID, queue[0].Kind, queue[0].Comment, queue[0].Against)
 		w.moderate(0, social.NewAction{Action: social.ActDismiss, Report: queue[0].ID})
-		w.refused(409, "have answered")(w.as("ada", 1).Appeal(ctx, appeal))
+		w.refused(409, "already appealed")(w.as("ada", 1).Appeal(ctx, appeal))
 
 		w.rest()
 		w.moderate(0, social.NewAction{Action: social.ActDelete, User: "@ada"})
@@ -237,7 +237,7 @@ func TestANewAccountIsLimitedUntilItHasAHistory(t *testing.T) {
 		for range 20 {
 			w.same("true", held("bob")) // as old, and without a history
 		}
-		w.refused(409, "wait for a moderator")(w.as("bob", 0).Post(ctx, link))
+		w.refused(409, "awaiting review")(w.as("bob", 0).Post(ctx, link))
 	})
 }
 
@@ -253,7 +253,7 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 		}
 		set(social.SignUpInvite)
 		invite := sure(mia.Invite(ctx, social.NewInvite{MaxUses: 2}))
-		w.refused(403, "is needed")(join(2, "eve", ""))
+		w.refused(403, "is required")(join(2, "eve", ""))
 		w.refused(409, "taken")(join(2, "ada", invite.Code))
 		var guests sync.WaitGroup
 		var admitted atomic.Int32
@@ -270,7 +270,7 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 		w.rest()
 		w.same("2 2", admitted.Load(), sure(mia.Invites(ctx, firstPage)).Items[1].Uses)
 		for _, code := range []string{invite.Code, brief.Code, ended.Code, "a guess"} {
-			w.refused(403, "used up or too old")(join(0, "eve", code))
+			w.refused(403, "used up or expired")(join(0, "eve", code))
 		}
 
 		set(social.SignUpApproval)
@@ -286,6 +286,6 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 
 		set(social.SignUpClosed)
 		w.split()
-		w.refused(403, "no new accounts")(join(0, "fay", ""))
+		w.refused(403, "closed to new accounts")(join(0, "fay", ""))
 	})
 }

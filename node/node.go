@@ -293,7 +293,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	n.parts.add("the replicated store", n.store.Close)
 	n.deps.Transport.Handle(protoWaits, n.answerWaits)
 	if n.deps.Founders != nil && !n.cfg.Edge && !n.deps.Rejoins && n.store.View() == nil {
-		n.parts.add("the start of a cluster", until(n.foundTogether))
+		n.parts.add("cluster bootstrap", until(n.foundTogether))
 	}
 	return nil
 }
@@ -357,8 +357,8 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	if news, err = newProgress(n.deps, n.store.Ring, n.log, n.fanout.Done); err != nil {
 		return err
 	}
-	n.parts.add("the topic of progress", news.topic.Close)
-	n.parts.add("news of progress", until(news.run))
+	n.parts.add("the fan-out progress topic", news.topic.Close)
+	n.parts.add("fan-out progress updates", until(news.run))
 	n.parts.add("fan-out", n.onceServing(n.runFanout))
 	return nil
 }
@@ -451,7 +451,7 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 	select {
 	case err = <-failed:
 	case <-n.store.Left():
-		n.log.Info("left the ring: the others hold what this node held")
+		n.log.Info("left the ring: the other nodes have all of this node's data")
 		err = n.linger(ctx, listeners, failed)
 	case <-ctx.Done():
 		err = n.linger(ctx, listeners, failed)
@@ -473,7 +473,7 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 }
 
 // errUnfit is the cause of cancellation for a node that must stop serving at once.
-var errUnfit = errors.New("the node must not go on")
+var errUnfit = errors.New("fatal error; stopping the node")
 
 // linger keeps serving for DrainSeconds while the node reports itself as not ready, so
 // that load balancers, DNS and peers turn to other nodes before requests are refused. It

@@ -58,7 +58,7 @@ func TestNoNodeMayBeRestartedWhileADiskIsFull(t *testing.T) {
 	simulate(t, 3, lan, func(s *simulation) {
 		s.restartable(0, "")
 		s.nodes[2].db.Fill(true)
-		s.restartable(2, "node node-c takes no writes: its disk is nearly full")
+		s.restartable(2, "node node-c is rejecting writes: its disk is nearly full")
 		s.restartable(0, "node node-c is catching up")
 		s.nodes[2].db.Fill(false)
 		s.restartable(2, "")

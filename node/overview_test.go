@@ -82,7 +82,7 @@ func TestALeavingNodeNamesTheDeadOneThatItWaitsFor(t *testing.T) {
 			var h client.Health
 			s.expect(http.StatusOK, 2, nil, "GET", "/v1/cluster/health", nil, &h)
 			for _, p := range h.Problems {
-				if strings.HasPrefix(p.What, "node node-d is down") && strings.Contains(p.What, "waits for it to take over a share") && strings.Contains(p.Do, "grapevine forget node-d") {
+				if strings.HasPrefix(p.What, "node node-d is down") && strings.Contains(p.What, "is waiting to hand data over to it") && strings.Contains(p.Do, "grapevine forget node-d") {
 					return nil
 				}
 			}

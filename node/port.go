@@ -30,6 +30,6 @@ func (f portFile) save(addr string, log *slog.Logger) {
 		err = os.WriteFile(string(f), []byte(port), 0o600)
 	}
 	if err != nil {
-		log.Warn("the port of gossip cannot be remembered", "file", string(f), "error", err)
+		log.Warn("could not save the gossip port", "file", string(f), "error", err)
 	}
 }

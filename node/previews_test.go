@@ -34,7 +34,7 @@ func TestAPageOnThisMachineHasAPreviewWhereTheOperatorAllowsIt(t *testing.T) {
 		asked  int32
 		wrong  string
 	}{
-		{func(c *config.Config) { c.WebhookAllowPrivate = true }, 0, "has not set link-previews"},
+		{func(c *config.Config) { c.WebhookAllowPrivate = true }, 0, "link previews are disabled"},
 		{func(c *config.Config) { c.LinkPreviews = true }, 0, "ports 80 and 443"},
 		{func(c *config.Config) { c.WebhookAllowPrivate, c.LinkPreviews = true, true }, 1, ""},
 	} {

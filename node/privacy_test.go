@@ -32,7 +32,7 @@ func TestAFollowThatMissedTheLockBecomesARequest(t *testing.T) {
 				w.same("1", len(sure(bob.Home(ctx, firstPage)).Items))
 				w.done(ada.RemoveFollower(ctx, "@bob"))
 				w.refused(404, "")(bob.GetPost(ctx, post))
-				w.refused(404, "does not ask")(ada.ApproveFollower(ctx, "@bob"))
+				w.refused(404, "has not requested")(ada.ApproveFollower(ctx, "@bob"))
 			})
 		})
 	}
@@ -40,7 +40,7 @@ func TestAFollowThatMissedTheLockBecomesARequest(t *testing.T) {
 
 func TestOnlyMembersReadAndWriteAPrivateChannel(t *testing.T) {
 	inTown(t, 3, func(w *town) {
-		ctx, ada, bob, absent := w.t.Context(), w.as("ada", 0), w.as("bob", 1), w.refused(404, "no private channel")
+		ctx, ada, bob, absent := w.t.Context(), w.as("ada", 0), w.as("bob", 1), w.refused(404, "not a member of a private channel")
 		name := sure(ada.CreateChannel(ctx, client.NewChannel{Title: "Family"})).Name
 		hook := sure(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://example.com/bob", Events: []string{"message:" + name}}))
 		w.rest()

@@ -52,7 +52,7 @@ func newProgress(deps Deps, ring func() *ring.Ring, log *slog.Logger, done func(
 	hear := func(_ p2p.NodeID, message []byte) {
 		rules, seen, err := decodeSeen(message)
 		if err != nil {
-			log.Debug("news of fan-out not understood", "error", err)
+			log.Debug("malformed fan-out progress message", "error", err)
 			return
 		}
 		if rules >= fanout.Rules {
@@ -92,10 +92,10 @@ func (p *progress) run(ctx context.Context) {
 					continue
 				}
 				failed = time.Now()
-				p.log.Debug("news of fan-out goes by gossip", "error", err)
+				p.log.Debug("sending fan-out progress by gossip", "error", err)
 			}
 			if err := p.topic.Publish(ctx, encodeSeen(done)); err != nil && ctx.Err() == nil {
-				p.log.Debug("news of fan-out not published", "error", err)
+				p.log.Debug("could not publish fan-out progress", "error", err)
 			}
 		case <-ctx.Done():
 			return

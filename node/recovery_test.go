@@ -80,16 +80,16 @@ func TestASecondFactorIsNeededAndGoodOnce(t *testing.T) {
 			return sure(w.as("eve", 1).EnableTwoFactor(ctx, code(0))).Codes
 		}
 		recovery := enable()
-		w.refused(401, "is needed")(logIn(2, ""))
+		w.refused(401, "is required")(logIn(2, ""))
 		w.refused(409, "taken")(w.as(visitor, 2).SignUp(ctx, signUp))
 		w.refused(401, "wrong")(logIn(2, code(2*time.Minute)))
-		w.refused(401, "was used")(logIn(2, code(0))) // it turned the second factor on
+		w.refused(401, "already used")(logIn(2, code(0))) // it turned the second factor on
 		time.Sleep(2 * time.Minute)
 		for _, once := range []string{code(-30 * time.Second), strings.ToUpper(recovery[0])} {
 			w.done(logIn(0, once[:3]+" "+once[3:]))
-			w.refused(401, "was used")(logIn(1, once))
+			w.refused(401, "already used")(logIn(1, once))
 		}
-		w.refused(401, "was used")(logIn(2, code(0))) // a newer one was
+		w.refused(401, "already used")(logIn(2, code(0))) // a newer one was
 		w.rest()
 		w.same("9", sure(w.as("eve", 2).Security(ctx)).RecoveryCodes)
 		w.done(w.as("eve", 2).DisableTwoFactor(ctx, townPassword))

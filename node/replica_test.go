@@ -269,10 +269,10 @@ func (r replicaDB) says(f client.Insights) {
 	}
 	for i, n := range f.Retention {
 		from, to := week(n.Week)
-		same("newcomers of "+from, n.SignUps, "SELECT count(*) FROM users WHERE created_at BETWEEN ? AND ?", from, to)
+		same("signed up in week "+from, n.SignUps, "SELECT count(*) FROM users WHERE created_at BETWEEN ? AND ?", from, to)
 		for later, active := range n.Active {
 			then, until := week(f.Retention[i+later].Week)
-			same(fmt.Sprintf("newcomers of %s active from %s", from, then), active,
+			same(fmt.Sprintf("signed up in week %s active from %s", from, then), active,
 				"SELECT count(DISTINCT who) FROM "+acts+" JOIN users ON id = who WHERE created_at BETWEEN ? AND ? AND at BETWEEN ? AND ?", from, to, then, until)
 		}
 	}

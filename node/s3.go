@@ -17,7 +17,7 @@ func (m *Machine) serveS3(cfg config.Config) error {
 	gateway := s3.New(s3.Config{Objects: m.objects, Log: m.log, MaxConnections: cfg.MaxInFlight})
 	served := until(func(context.Context) {
 		if err := gateway.Serve(m.s3); err != nil {
-			m.log.Error("the object store is not served any more", "error", err)
+			m.log.Error("the S3 server stopped", "error", err)
 		}
 	})
 	m.parts.add("S3", served)

@@ -214,7 +214,7 @@ func TestStatusTellsWhenThereIsNoBackup(t *testing.T) {
 		}
 		time.Sleep(backupEvery)
 		found := s.complaints()
-		if len(found) == 0 || !strings.Contains(found[0], "the last backup of the cluster is of 2000-01-01 00:00") {
+		if len(found) == 0 || !strings.Contains(found[0], "the last backup of the cluster is from 2000-01-01 00:00") {
 			t.Errorf("after two and a half intervals, status says %q", found)
 		}
 		broken.Store(false)

@@ -30,7 +30,7 @@ func (n *Node) startTrends(metrics prometheus.Registerer) *trends.Service {
 	n.deps.Transport.Handle(protoTrends, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return counter.Answer(ctx, request)
 	})
-	n.parts.add("the count of trends", n.onceServing(counter.Run))
+	n.parts.add("trend counting", n.onceServing(counter.Run))
 	return trends.New(counted{(*searched)(n)})
 }
 

@@ -73,7 +73,7 @@ func (n *Node) startWebhooks(metrics prometheus.Registerer, content webhooks.Con
 	sender := n.deps.Webhooks
 	if sender == nil {
 		poster := outbound.NewPoster(permitted)
-		n.parts.add("the connections to webhooks", poster.Close)
+		n.parts.add("webhook connections", poster.Close)
 		sender = poster
 	}
 	key := n.deps.Secret.Key("signatures of webhooks")
@@ -87,6 +87,6 @@ func (n *Node) startWebhooks(metrics prometheus.Registerer, content webhooks.Con
 		Content: content, Sender: sender, Key: key,
 		Now: n.deps.Now, Logger: n.log, Metrics: metrics,
 	})
-	n.parts.add("the delivery to webhooks", n.onceServing(worker.Run))
+	n.parts.add("webhook delivery", n.onceServing(worker.Run))
 	return webhooks.New(webhooks.Config{Rows: n.store, Content: content, Key: key, Permitted: permitted, Now: n.deps.Now})
 }

@@ -24,7 +24,7 @@ var (
 	ErrUnreachable = errors.New("p2p: peer unreachable")
 	// ErrLost: the connection was lost before the reply arrived. The request may have
 	// been executed. It is an ErrUnreachable.
-	ErrLost = fmt.Errorf("%w: the connection was lost while a request was under way", ErrUnreachable)
+	ErrLost = fmt.Errorf("%w: the connection was lost during a request", ErrUnreachable)
 	// ErrTooLarge: the message exceeds MaxMessage.
 	ErrTooLarge = errors.New("p2p: message too large")
 	// ErrOverloaded: a bounded queue towards the peer is full.
@@ -123,7 +123,7 @@ func VerifyName(name string) error {
 		return r != '-' && r != '_' && r != '.' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 	}
 	if len(name) > MaxName || strings.ContainsFunc(name, wrong) || strings.ContainsAny(name[:min(1, len(name))], "-_.") {
-		return fmt.Errorf("%q must be at most %d of a-z, A-Z, 0-9, -, _ and ., and begin with a letter or a digit", name, MaxName)
+		return fmt.Errorf("%q must be at most %d characters from a-z, A-Z, 0-9, -, _ and ., and start with a letter or digit", name, MaxName)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func ParseBlockID(s string) (BlockID, error) {
 	var id BlockID
 	b, err := hex.DecodeString(s)
 	if err != nil || copy(id[:], b) != len(id) || len(b) != len(id) {
-		return id, fmt.Errorf("store: %q is no name of a block", s)
+		return id, fmt.Errorf("store: %q is not a valid block name", s)
 	}
 	return id, nil
 }

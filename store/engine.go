@@ -80,6 +80,6 @@ func (b *Batch) Size() int { return b.size }
 
 // Errors of Engine, in addition to ErrNoSpace.
 var (
-	ErrBatchTooLarge = errors.New("store: batch exceeds the engine's bound")
+	ErrBatchTooLarge = errors.New("store: batch exceeds the engine's size limit")
 	ErrEngineClosed  = errors.New("store: engine closed")
 )

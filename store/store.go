@@ -207,10 +207,10 @@ var (
 	ErrUnavailable = errors.New("store: no owner of the data can be reached")
 	// ErrEarlierBuild is an ErrUnavailable: no reachable owner runs a build that supports
 	// this write.
-	ErrEarlierBuild = fmt.Errorf("%w that runs a build which knows this write", ErrUnavailable)
+	ErrEarlierBuild = fmt.Errorf("%w that runs a version which supports this write", ErrUnavailable)
 	ErrOverloaded   = errors.New("store: too many writes are waiting")
-	ErrNoSpace      = errors.New("store: the node is short of disk space and takes no writes")
+	ErrNoSpace      = errors.New("store: the node is low on disk space and is rejecting writes")
 	ErrBehind       = errors.New("store: no reachable owner has seen the session's writes yet")
-	ErrUncertain    = errors.New("store: the coordinator was lost; the write may or may not have been made")
-	ErrDurability   = errors.New("store: written, but on fewer copies than asked for")
+	ErrUncertain    = errors.New("store: the coordinator was lost; the write may or may not have been stored")
+	ErrDurability   = errors.New("store: written, but with fewer copies than requested")
 )

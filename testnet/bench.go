@@ -33,8 +33,8 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.Var(&o.against, "against", "compare with this `build`: a grapevine program, or a commit; may be repeated")
 	f.StringVar(&o.graph, "graph", "", "`DIR` with the edges.txt of the mixture (default: "+usualGraph+" if it is there, else a generated graph)")
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
-	f.IntVar(&o.rounds, "rounds", 3, "rounds; the median counts")
-	f.IntVar(&o.clients, "clients", 64, "clients, each with a connection of its own")
+	f.IntVar(&o.rounds, "rounds", 3, "number of rounds; the median is reported")
+	f.IntVar(&o.clients, "clients", 64, "number of clients, each with its own connection")
 	f.Func("only", "measure only these `parts`, of "+strings.Join(bench.Parts(false), ",")+"; rates is posts,reads", func(list string) error {
 		o.only = strings.Split(strings.ReplaceAll(list, "rates", "posts,reads"), ",")
 		return nil
@@ -42,7 +42,7 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.BoolVar(&o.peers, "peers", false, "also measure etcd, and PostgreSQL with Redis (Debian: etcd-server, postgresql, redis-server); with -files, nginx and versitygw")
 	f.BoolVar(&o.files, "files", false, "measure files instead, through S3 too")
 	f.IntVar(&o.large, "large", 512, "with -files, `MiB` of the large file; 5120 needs 15 GB of disk")
-	f.IntVar(&o.keys, "keys", 10_000, "with -files, objects in the bucket that is listed; 100000 take minutes")
+	f.IntVar(&o.keys, "keys", 10_000, "with -files, number of objects in the listed bucket; 100000 takes minutes")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
 	f.StringVar(&o.output, "o", "table", "table or json")
 }
@@ -64,12 +64,12 @@ func (o *options) comparing() bool { return len(o.sizes) > 1 || len(o.against) >
 
 func (o *options) verifyBench() error {
 	if o.comparing() && o.files {
-		return errors.New("-files measures one cluster: leave out -against, and give -n one number")
+		return errors.New("-files measures one cluster: omit -against, and give -n one number")
 	}
 	parts := bench.Parts(o.comparing())
 	for _, name := range o.only {
 		if !slices.Contains(parts, name) {
-			return fmt.Errorf("-only: %q is none of the parts that this run can measure: %s", name, strings.Join(parts, ", "))
+			return fmt.Errorf("-only: %q is not one of the parts that this run can measure: %s", name, strings.Join(parts, ", "))
 		}
 	}
 	return nil
@@ -155,7 +155,7 @@ func program(ctx context.Context, o *options, build, out string) (string, error)
 		return out, cluster.Build(ctx, out)
 	}
 	if _, err := cluster.BuildCommit(ctx, build, out); err != nil {
-		return "", fmt.Errorf("%s is no file, and as a commit: %w", build, err)
+		return "", fmt.Errorf("%s is neither a file nor a commit: %w", build, err)
 	}
 	return out, nil
 }

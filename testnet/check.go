@@ -39,7 +39,7 @@ func runCheck(ctx context.Context, o *options) error {
 		Nodes: nodes, Data: data, Operator: operator, Sample: o.sample, Seed: o.seed, Timeout: o.timeout, Workers: o.workers,
 		Meter: func(total int) load.Meter { return progress.New(o.stderr, "answers", total) },
 		Waiting: func(wrong int) {
-			fmt.Fprintf(o.stderr, "%d are not right yet; asking again for up to %s\n", wrong, o.timeout)
+			fmt.Fprintf(o.stderr, "%d answers are still wrong; retrying for up to %s\n", wrong, o.timeout)
 		},
 	})
 	if err != nil {

@@ -18,11 +18,11 @@ import (
 func compareFlags(f *flag.FlagSet, o *options) {
 	f.IntVar(&o.nodes, "n", 3, "number of nodes")
 	f.Var(&o.loads, "load", "begin with the dataset in `DIR`; may be repeated")
-	f.IntVar(&o.limit, "limit", 0, "load at most so many posts of a dataset; 0 is all")
-	f.IntVar(&o.acts, "acts", 2000, "random acts after that")
-	f.Uint64Var(&o.seed, "seed", 1, "draws the acts and the sample")
-	f.IntVar(&o.sample, "sample", 100, "ask as so many users, and about so many users and posts")
-	f.DurationVar(&o.timeout, "timeout", time.Minute, "longest wait for the last answer to be right")
+	f.IntVar(&o.limit, "limit", 0, "load at most this many posts of a dataset; 0 loads all")
+	f.IntVar(&o.acts, "acts", 2000, "number of random actions after that")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed for the actions and the sample")
+	f.IntVar(&o.sample, "sample", 100, "number of users and posts to sample")
+	f.DurationVar(&o.timeout, "timeout", time.Minute, "how long to wait for all answers to become correct")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
 }
 
@@ -125,7 +125,7 @@ func (o *options) compare(ctx context.Context, p *model.Player, nodes []*loadgen
 			}
 		}
 	}
-	fmt.Fprintf(o.stdout, "OK: after %d acts, %d of them refused on both sides, all %d answers of %d nodes are those of one program in memory.\n",
+	fmt.Fprintf(o.stdout, "OK: after %d actions, %d of them rejected on both sides, all %d answers of %d nodes match the in-memory model.\n",
 		p.Acts, p.Refused, total, len(nodes))
 	return nil
 }

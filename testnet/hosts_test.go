@@ -106,11 +106,11 @@ func (h hosts) start(flags ...string) (stop func(), err error) {
 			return stop, err
 		}
 		nodes = append(nodes, node)
-		if err := h.until(i, 0, "All is well", fmt.Sprint("web-", i)); err != nil {
+		if err := h.until(i, 0, "Healthy.", fmt.Sprint("web-", i)); err != nil {
 			return stop, err
 		}
 	}
-	return stop, h.until(2, 0, "All is well", "web-1", "web-2", "web-3", "Safe to restart the next node: yes")
+	return stop, h.until(2, 0, "Healthy.", "web-1", "web-2", "web-3", "Safe to restart the next node: yes")
 }
 
 // cutOff cuts the third host off from all others.
@@ -132,7 +132,7 @@ func aCutOffNodeSuspectsItself(h hosts) error {
 	h.cutOff()
 	return errors.Join(
 		h.until(1, 1, "Not well: 1 problem", "node web-3 ("+h.Host(3)+":7402) is down or cut off"),
-		h.until(3, 1, "Not well: 1 problem", "web-3 ("+h.Host(3)+":7402), which was asked, reaches only 1 of 3 nodes"),
+		h.until(3, 1, "Not well: 1 problem", "web-3 ("+h.Host(3)+":7402), reaches only 1 of 3 nodes"),
 	)
 }
 

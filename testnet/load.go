@@ -78,7 +78,7 @@ func loadInto(ctx context.Context, o *options, c *cluster.Cluster, d *dataset.Da
 	}
 	printPhases(o, d, phases)
 	if err != nil {
-		return fmt.Errorf("%w\nThe same command continues where this one ended", err)
+		return fmt.Errorf("%w\nRun the same command again to resume", err)
 	}
 	return nil
 }

@@ -33,12 +33,12 @@ func simulateFlags(f *flag.FlagSet, o *options) {
 	f.Uint64Var(&s.seeds, "seeds", 100, "number of seeds to run")
 	f.Uint64Var(&s.from, "from", 0, "the first seed")
 	f.Int64Var(&s.seed, "seed", -1, "run this seed alone")
-	f.BoolVar(&s.trace, "trace", false, "print the account of the run of -seed")
-	f.BoolVar(&s.verbose, "verbose", false, "with the logs of the nodes")
+	f.BoolVar(&s.trace, "trace", false, "print the trace of the run of -seed")
+	f.BoolVar(&s.verbose, "verbose", false, "include the logs of the nodes")
 	f.StringVar(&s.mutation, "mutation", "", "break the protocol on purpose: a `NAME` of store/replica/faults.go, or of store/blocks, services/objects or services/jobs")
-	f.IntVar(&s.shrink, "shrink", 400, "runs that may be made to shrink a failure")
+	f.IntVar(&s.shrink, "shrink", 400, "maximum number of runs used to shrink a failure")
 	f.StringVar(&s.schedule, "schedule", "", "run the schedule in `FILE`, as written for a failure")
-	f.BoolVar(&s.native, "native", false, "run faster, and leave interleavings to chance: a failure may not come again")
+	f.BoolVar(&s.native, "native", false, "run faster with nondeterministic scheduling: a failure may not be reproducible")
 	f.BoolVar(&s.race, "race", false, "run natively with the race detector")
 }
 
@@ -127,7 +127,7 @@ func (o *options) explain(ctx context.Context, h *host.Host, schedule simulation
 		result, _, err := h.Run(ctx, simulation.Job{Schedule: c}, s.mutation)
 		return err == nil && result.Failure != nil && result.Failure.Invariant == f.Invariant
 	})
-	fmt.Fprintf(o.stdout, "shrunk from %d acts to %d, on %d nodes:\n", len(schedule.Acts), len(small.Acts), small.Nodes)
+	fmt.Fprintf(o.stdout, "shrunk from %d actions to %d, on %d nodes:\n", len(schedule.Acts), len(small.Acts), small.Nodes)
 	_, account, err := h.Run(ctx, simulation.Job{Schedule: small, Trace: true, Verbose: s.verbose}, s.mutation)
 	if err != nil {
 		return err
@@ -137,6 +137,6 @@ func (o *options) explain(ctx context.Context, h *host.Host, schedule simulation
 	if err := small.Write(file); err != nil {
 		return err
 	}
-	fmt.Fprintf(o.stdout, "again: go run ./testnet simulate -trace -schedule %s\n", file)
+	fmt.Fprintf(o.stdout, "to reproduce: go run ./testnet simulate -trace -schedule %s\n", file)
 	return fmt.Errorf("seed %d: %w: %s", schedule.Seed, errInvariant, f.Invariant)
 }

@@ -32,15 +32,15 @@ type tortureOptions struct {
 func tortureFlags(f *flag.FlagSet, o *options) {
 	f.IntVar(&o.nodes, "n", 5, "number of nodes to begin with")
 	f.DurationVar(&o.torture.evil, "for", 10*time.Minute, "how long faults are injected")
-	f.Uint64Var(&o.seed, "seed", 1, "draws the schedule of faults")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed for the schedule of faults")
 	f.BoolVar(&o.torture.netns, "netns", false, "give each node a network of its own: adds one-way cuts, loss, delay and a full disk")
-	f.Float64Var(&o.torture.rate, "rate", 60, "acts of users a second")
+	f.Float64Var(&o.torture.rate, "rate", 60, "user actions per second")
 	f.Var(&o.torture.without, "without", "leave out a `kind` of fault; may be repeated: "+strings.Join(torture.Kinds, ", "))
 	f.StringVar(&o.torture.keepDir, "keep", "", "run in `DIR` and keep data, logs, journal and report there")
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
 }
 
-var errBroken = errors.New("a promise was broken")
+var errBroken = errors.New("a guarantee was violated")
 
 // runTorture builds the program and runs the torture test. With -netns the test runs in a
 // child process that has its own network and mount namespaces.
@@ -93,7 +93,7 @@ func (t tortureOptions) verify(o *options) error {
 func (t tortureOptions) dir() (dir string, temporary bool, err error) {
 	if t.keepDir != "" {
 		if there, err := os.ReadDir(t.keepDir); err == nil && len(there) > 0 {
-			return "", false, fmt.Errorf("-keep %s: it is not empty, and a run begins with empty disks; name another directory", t.keepDir)
+			return "", false, fmt.Errorf("-keep %s: it is not empty, and a run needs empty disks; choose another directory", t.keepDir)
 		}
 		dir, err = filepath.Abs(t.keepDir)
 		return dir, false, err

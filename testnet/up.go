@@ -19,11 +19,11 @@ func up(ctx context.Context, o *options) (err error) {
 	var stopping atomic.Bool
 	c, err := start(ctx, o, func(index int, end error) {
 		if end != nil || !stopping.Load() {
-			fmt.Fprintf(o.stderr, "node %d ended: %v (its log: %s)\n", index, end, filepath.Join(o.dir(), fmt.Sprintf("node%d.log", index)))
+			fmt.Fprintf(o.stderr, "node %d exited: %v (its log: %s)\n", index, end, filepath.Join(o.dir(), fmt.Sprintf("node%d.log", index)))
 		}
 	})
 	if errors.Is(err, cluster.ErrLiving) {
-		return fmt.Errorf("%w; end it with: testnet stop, or choose another -data DIR", err)
+		return fmt.Errorf("%w; stop it with: testnet stop, or choose another -data DIR", err)
 	}
 	if c == nil {
 		return err
@@ -137,19 +137,19 @@ Open %[3]s in a browser, or any of the others, and log in as
   curl -s -H "Authorization: Bearer $TOKEN" '%[4]s/v1/timelines/home?limit=3'
   curl -s -H "Authorization: Bearer $TOKEN" --json '{"text":"Pass it on."}' %[5]s/v1/posts
 
-Every node is an object store that clients of S3 can use, with the keys of an account:
+Every node is also an S3-compatible object store. With an account's access key:
 
   eval $(curl -s -X POST -H "Authorization: Bearer $TOKEN" %[3]s/v1/users/me/keys |
     sed 's/.*"access_key":"\([^"]*\)","secret_key":"\([^"]*\)".*/export AWS_ACCESS_KEY_ID=\1 AWS_SECRET_ACCESS_KEY=\2/')
   aws --endpoint-url http://%[8]s --region us-east-1 s3 mb s3://my-bucket
 
-The console shows the cluster, too, after you enter the operator token:
+To see the cluster in the console, open /#/cluster and enter the operator token:
 
   go run ./cmd/grapevine token --secret-file %[6]s/secret
 
 To break things, run this in a second terminal: go run ./testnet COMMAND%[7]s
 where COMMAND is kill 2, restart 2, partition '1,2|3', heal, check, status or load DIR.
-Data and logs are in %[6]s. Ctrl-C ends it.
+Data and logs are in %[6]s. Press Ctrl-C to stop.
 `, sample.Visitor, "testnet-"+sample.Kind+"-"+sample.Visitor, url(0), url(1), url(2), c.Dir(), dataHint(o), s.Nodes[0].S3)
 	return nil
 }

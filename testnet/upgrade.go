@@ -24,11 +24,11 @@ type upgradeOptions struct {
 func upgradeFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.upgrade.from, "from", latestRelease, "build the earlier program from this `commit`")
 	f.IntVar(&o.nodes, "n", 3, "number of nodes")
-	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load goes on with each mix of builds")
-	f.Float64Var(&o.torture.rate, "rate", 60, "acts of users a second")
-	f.Uint64Var(&o.seed, "seed", 1, "draws what users do")
+	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load runs with each mix of builds")
+	f.Float64Var(&o.torture.rate, "rate", 60, "user actions per second")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed for the users' actions")
 	f.StringVar(&o.torture.keepDir, "keep", "", "run in `DIR` and keep data, logs, journal and report there")
-	f.StringVar(&o.bin, "bin", "", "run this `program` as the later one instead of building it")
+	f.StringVar(&o.bin, "bin", "", "use this `program` as the new version instead of building it")
 }
 
 // runUpgrade builds both programs and upgrades a cluster from one to the other.

@@ -25,7 +25,7 @@ func TestARollingUpgradeFromTheLatestReleaseLosesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"0 of 3 nodes run the later build", "3 of 3 nodes run the later build", "0 were refused", "verdict: OK"} {
+	for _, want := range []string{"0 of 3 nodes run the later build", "3 of 3 nodes run the later build", "0 were rejected", "verdict: OK"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("it does not say %q", want)
 		}

@@ -105,7 +105,7 @@ func (l *list) String() string     { return strings.Join(*l, ",") }
 func (l *list) Set(v string) error { *l = append(*l, v); return nil }
 
 func (o *options) common(f *flag.FlagSet) {
-	f.StringVar(&o.data, "data", "", "run directory `DIR`, kept at the end (default: a temporary one of the user)")
+	f.StringVar(&o.data, "data", "", "run directory `DIR`, kept at the end (default: a temporary directory)")
 	// Defaults of flags that a verb does not define must pass verify as well.
 	o.nodes, o.workers, o.timeout, o.duration, o.rounds, o.clients, o.output = 3, 64, time.Minute, time.Second, 1, 1, "table"
 	o.large, o.keys = 1, minKeys
@@ -120,14 +120,14 @@ func upFlags(f *flag.FlagSet, o *options) {
 }
 
 func loadFlags(f *flag.FlagSet, o *options) {
-	f.IntVar(&o.limit, "limit", 0, "load at most so many posts of a dataset; 0 is all")
+	f.IntVar(&o.limit, "limit", 0, "load at most this many posts of a dataset; 0 loads all")
 	f.IntVar(&o.workers, "workers", 64, "requests in flight")
 }
 
 func checkFlags(f *flag.FlagSet, o *options) {
 	f.DurationVar(&o.timeout, "timeout", time.Minute, "longest wait for convergence")
-	f.IntVar(&o.sample, "sample", 0, "ask about so many users; 0 is all up to 5000, else 1000")
-	f.Uint64Var(&o.seed, "seed", 1, "draws the sample")
+	f.IntVar(&o.sample, "sample", 0, "number of users to sample; 0 checks all of up to 5000, else 1000")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed for the sample")
 	f.IntVar(&o.workers, "workers", 16, "requests in flight")
 	f.StringVar(&o.output, "o", "table", "table or json")
 }

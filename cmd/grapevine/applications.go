@@ -11,8 +11,8 @@ import (
 
 // applicationVerbs manage the keys with which applications read the change feed.
 type applicationVerbs struct {
-	List   applicationsVerb      `cmd:"" default:"withargs" help:"List the keys of applications."`
-	Create createApplicationVerb `cmd:"" help:"Create a key, and print it this once."`
+	List   applicationsVerb      `cmd:"" default:"withargs" help:"List application keys."`
+	Create createApplicationVerb `cmd:"" help:"Create a key and print it. It is shown only once."`
 	Revoke revokeApplicationVerb `cmd:"" help:"Revoke a key, or all keys of an application."`
 }
 
@@ -22,7 +22,7 @@ type applicationsVerb struct {
 
 // Help implements kong.HelpProvider.
 func (applicationsVerb) Help() string {
-	return `A key that grapevine token --application printed is listed from its first use.
+	return `A key printed by grapevine token --application is listed after its first use.
 
   grapevine applications --data /var/lib/grapevine`
 }
@@ -40,7 +40,7 @@ func (v *applicationsVerb) Run(c *console) error {
 	for _, k := range page.Items {
 		opens, state := "everything", "valid"
 		if k.PublicOnly {
-			opens = "what is public"
+			opens = "public only"
 		}
 		if k.Revoked {
 			state = "revoked"
@@ -53,13 +53,13 @@ func (v *applicationsVerb) Run(c *console) error {
 type createApplicationVerb struct {
 	operator   `embed:""`
 	Name       string `arg:"" help:"The name of the application."`
-	PublicOnly bool   `help:"The key opens only what a visitor without a token may see."`
+	PublicOnly bool   `help:"Give access only to public data."`
 	Days       int    `default:"365" help:"How long the key is valid. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (createApplicationVerb) Help() string {
-	return `The key opens the change feed, and nothing else.
+	return `The key gives access to the change feed only.
 
   KEY=$(grapevine applications create warehouse --data /var/lib/grapevine)
   grapevine applications create website --public-only --days 30 --secret-file secret`
@@ -67,7 +67,7 @@ func (createApplicationVerb) Help() string {
 
 func (v *createApplicationVerb) Run(c *console) error {
 	if v.Days < 1 {
-		return usage{errors.New("--days must be 1 at least")}
+		return usage{errors.New("--days must be at least 1")}
 	}
 	api, err := v.client(c)
 	if err != nil {
@@ -86,12 +86,12 @@ func (v *createApplicationVerb) Run(c *console) error {
 type revokeApplicationVerb struct {
 	operator `embed:""`
 	Key      string `arg:"" optional:"" help:"The id of a key, or the key itself."`
-	AllOf    string `placeholder:"NAME" help:"Revoke all keys made so far for this application, also those that are not listed."`
+	AllOf    string `placeholder:"NAME" help:"Revoke all keys created so far for this application, including unlisted ones."`
 }
 
 // Help implements kong.HelpProvider.
 func (revokeApplicationVerb) Help() string {
-	return `No node takes the key from then on, and streams that are open with it end.
+	return `All nodes reject the key from then on, and close the streams that use it.
 
   grapevine applications revoke ID --data /var/lib/grapevine
   grapevine applications revoke --all-of warehouse --data /var/lib/grapevine`
@@ -99,7 +99,7 @@ func (revokeApplicationVerb) Help() string {
 
 func (v *revokeApplicationVerb) Run(c *console) error {
 	if (v.Key == "") == (v.AllOf == "") {
-		return usage{errors.New("name either a key or its id, or an application with --all-of NAME")}
+		return usage{errors.New("specify either a key or its id, or an application with --all-of NAME")}
 	}
 	api, err := v.client(c)
 	if err != nil {
@@ -111,14 +111,14 @@ func (v *revokeApplicationVerb) Run(c *console) error {
 	}
 	page, err := api.RevokeApplicationKeys(c.ctx, which)
 	if status := client.StatusOf(err); status == http.StatusNotFound || status == http.StatusUnprocessableEntity {
-		return &hinted{err, "see the ids with `grapevine applications --secret-file FILE`, or name an application with --all-of"}
+		return &hinted{err, "list the ids with `grapevine applications --secret-file FILE`, or specify an application with --all-of"}
 	}
 	if err != nil {
 		return c.asked(err)
 	}
 	said := count(len(page.Items), "key") + " revoked"
 	if v.AllOf != "" {
-		said += fmt.Sprintf(", and any of %s that was never used", v.AllOf)
+		said += fmt.Sprintf(", and any unused keys of %s", v.AllOf)
 	}
 	return c.say(page.Items, said)
 }

@@ -22,35 +22,35 @@ import (
 
 // backupVerbs create and verify backups.
 type backupVerbs struct {
-	Make   backupVerb `cmd:"" default:"withargs" help:"Write a backup. The word make may be left out."`
+	Make   backupVerb `cmd:"" default:"withargs" help:"Write a backup. This is the default, so you can omit make."`
 	Verify verifyVerb `cmd:"" help:"Check that a backup is complete and undamaged."`
 }
 
 // Help implements kong.HelpProvider.
 func (backupVerbs) Help() string {
-	return `The backup holds the whole cluster. It is taken while the cluster serves requests, one partition
-after another, so what is written meanwhile may be only partly in it.
+	return `Backs up the whole cluster while it keeps serving requests. Partitions are copied one at a time, so
+writes made during the backup may be only partly included.
 
   grapevine backup monday.gvb --data a
   grapevine backup verify monday.gvb
   grapevine backup s3://BUCKET/monday.gvb --data a
   grapevine backup - --data a | ssh safe 'cat >monday.gvb'
 
-- stands for standard output and input, by way of a temporary file in $TMPDIR. The keys of a bucket
-are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials; for another
-store than Amazon's, add ?endpoint=URL to the name. For regular backups, see grapevine node
+Use - for standard output or input, which is buffered in a temporary file in $TMPDIR. Bucket credentials
+come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials; for providers
+other than Amazon, add ?endpoint=URL. For scheduled backups, see grapevine node
 --backup-to.
 
 The file is not encrypted; passwords are stored in it as hashes. Keep a copy of the cluster's secret
-(the file secret in a node's data directory) in another place: restored with the same secret, people
+(the file secret in a node's data directory) somewhere else. If you restore with the same secret, users
 stay logged in.`
 }
 
 type backupVerb struct {
 	operator     `embed:""`
 	File         string `arg:"" help:"The file to create, s3://BUCKET/NAME, or - for standard output."`
-	ThisNode     bool   `help:"Back up only what this one node stores: for when the other copies are lost."`
-	WithoutFiles bool   `help:"Leave out the content of files, such as pictures. After a restore, they cannot be read."`
+	ThisNode     bool   `help:"Back up only this node's data. Use it when the other copies are lost."`
+	WithoutFiles bool   `help:"Exclude the contents of media and other files. They will be unreadable after a restore."`
 }
 
 // Help implements kong.HelpProvider.
@@ -87,7 +87,7 @@ func (v *backupVerb) Run(c *console) error {
 	}
 	if f, err := kept.Open(c.ctx, name); err == nil {
 		_ = f.Close() // it was not read
-		return &hinted{fmt.Errorf("%s already exists", v.File), "name a file that does not exist"}
+		return &hinted{fmt.Errorf("%s already exists", v.File), "choose a file name that does not exist yet"}
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return unkept(err)
 	}
@@ -111,7 +111,7 @@ func depotOf(file string) (archive.Depot, string, error) {
 		at.Prefix, name = at.Prefix[:max(0, slash)], at.Prefix[slash+1:]
 	}
 	if name == "" {
-		return nil, "", usage{fmt.Errorf("%q names no file: add one, such as s3://%s/monday.gvb", file, at.Bucket)}
+		return nil, "", usage{fmt.Errorf("%q has no file name; add one, such as s3://%s/monday.gvb", file, at.Bucket)}
 	}
 	kept, err := depot.Open(at, "")
 	if err != nil {
@@ -122,9 +122,9 @@ func depotOf(file string) (archive.Depot, string, error) {
 
 // unkept adds advice to an error of a place where backups are kept.
 func unkept(err error) error {
-	do := "name a file in a directory that you may write to, on a disk with free space"
+	do := "choose a file in a writable directory, on a disk with free space"
 	if !errors.As(err, new(*fs.PathError)) {
-		do = "check the name of the bucket, its keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY and, for another store than Amazon's, ?endpoint=URL"
+		do = "check the bucket name, the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY and, for providers other than Amazon, ?endpoint=URL"
 	}
 	return &hinted{err, do}
 }
@@ -139,7 +139,7 @@ func (c *console) pipe(f *os.File) error {
 		_, err = io.Copy(c.out, f)
 	}
 	if err != nil {
-		return &hinted{fmt.Errorf("writing to standard output: %w", err), "check the program that reads it, or name a file"}
+		return &hinted{fmt.Errorf("writing to standard output: %w", err), "check the program that reads it, or write to a file"}
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (c *console) pipe(f *os.File) error {
 func newTemporary() (*os.File, error) {
 	f, err := os.CreateTemp("", "grapevine-backup-*")
 	if err != nil {
-		return nil, &hinted{err, "set TMPDIR to a directory that you may write to"}
+		return nil, &hinted{err, "set TMPDIR to a writable directory"}
 	}
 	_ = os.Remove(f.Name())
 	return f, nil
@@ -170,7 +170,7 @@ func openBackup(c *console, name string) (*os.File, error) {
 	} else if name != piped {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, &hinted{err, "name a file that grapevine backup has written"}
+			return nil, &hinted{err, "specify a file written by grapevine backup"}
 		}
 		return f, nil
 	}
@@ -183,7 +183,7 @@ func openBackup(c *console, name string) (*os.File, error) {
 	}
 	if err != nil {
 		_ = f.Close()
-		return nil, &hinted{fmt.Errorf("reading %s: %w", cmp.Or(strings.TrimPrefix(name, piped), "standard input"), err), "check that TMPDIR has space for the backup, or name a file"}
+		return nil, &hinted{fmt.Errorf("reading %s: %w", cmp.Or(strings.TrimPrefix(name, piped), "standard input"), err), "check that TMPDIR has space for the backup, or use a file"}
 	}
 	return f, nil
 }
@@ -196,7 +196,7 @@ func (c *console) unmade(err error) error {
 	var p *client.Problem
 	var unasked *url.Error
 	if errors.As(err, &p) && p.RetryAfter > 0 || p == nil && !errors.As(err, &unasked) {
-		return &hinted{err, "see `grapevine status`; if some data has lost all its other copies for good, `--this-node` saves what one node has"}
+		return &hinted{err, "see `grapevine status`; if some data has permanently lost its other copies, `--this-node` saves what one node has"}
 	}
 	return c.asked(err)
 }
@@ -232,9 +232,9 @@ func unfit(file string, err error) error {
 	case errors.Is(err, archive.ErrDamaged):
 		return &hinted{fmt.Errorf("%s: %w", file, err), "use another copy of the file, or another backup"}
 	case errors.Is(err, archive.ErrNoArchive):
-		return &hinted{fmt.Errorf("%s: %w", file, err), "name a file that grapevine backup has written"}
+		return &hinted{fmt.Errorf("%s: %w", file, err), "specify a file written by grapevine backup"}
 	case errors.Is(err, archive.ErrVersion):
-		return &hinted{fmt.Errorf("%s: %w", file, err), "use the release that has written it, or a later one"}
+		return &hinted{fmt.Errorf("%s: %w", file, err), "use the release that wrote it, or a later one"}
 	}
 	return err
 }
@@ -270,7 +270,7 @@ func (c *console) summarize(file string, s archive.Summary) error {
 	fmt.Fprintf(c.out, "%s is a complete backup of %s, taken %s: %d of %d partitions, %d rows, %s, %d bytes, digest %s.\n",
 		file, of, r.Taken.Format(time.RFC3339), r.Partitions, r.Of, r.Rows, r.content(), r.Bytes, r.Digest)
 	if r.Lacking > 0 {
-		fmt.Fprintf(c.out, "It lacks %s of files, which no node that was asked could give: these files cannot be read as a whole.\n", count(int(r.Lacking), "block"))
+		fmt.Fprintf(c.out, "It is missing %s of files that no node could provide; those files are incomplete.\n", count(int(r.Lacking), "block"))
 	}
 	return nil
 }
@@ -278,7 +278,7 @@ func (c *console) summarize(file string, s archive.Summary) error {
 // content says what a backup has of the content of files.
 func (r backupReport) content() string {
 	if !r.Files {
-		return "without the content of files"
+		return "without file contents"
 	}
 	return count(int(r.Blocks), "block") + " of files"
 }
@@ -304,7 +304,7 @@ type restoreVerb struct {
 	operator `embed:""`
 
 	File  string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
-	Force bool   `help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back what was deleted since the backup."`
+	Force bool   `help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
 }
 
 // Help implements kong.HelpProvider.
@@ -314,8 +314,8 @@ func (restoreVerb) Help() string {
   grapevine node --data new --secret-file old-secret
   grapevine restore monday.gvb --secret-file old-secret
 
-With the secret of the old cluster, people stay logged in. If a restore is interrupted, run it again
-with --force. Never use --force on a cluster in use: it brings back what was deleted since the backup.`
+With the old cluster's secret, users stay logged in. If a restore is interrupted, run it again
+with --force. Never use --force on a cluster in use: it brings back data deleted since the backup.`
 }
 
 func (v *restoreVerb) Run(c *console) error {
@@ -335,7 +335,7 @@ func (v *restoreVerb) Run(c *console) error {
 	if c.json {
 		return c.encode(map[string]any{"file": v.File, "rows": summary.Rows, "digest": summary.Digest})
 	}
-	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists fill up in the background.\n", summary.Rows, v.File)
+	fmt.Fprintf(c.out, "Restored %d rows from %s. Timelines and follower lists are being rebuilt in the background.\n", summary.Rows, v.File)
 	return nil
 }
 
@@ -347,7 +347,8 @@ func (v *restoreVerb) failed(c *console, err error) error {
 	var p *client.Problem
 	switch {
 	case client.StatusOf(err) == http.StatusConflict:
-		return &hinted{err, "restore into an empty cluster; if this one holds only part of the same backup, add --force to continue. On a cluster in use, --force brings back what was deleted since the backup"}
+		return &hinted{err, "restore into an empty cluster; if this one holds only part of the same backup, add --force to continue. On a cluster in use, " +
+			"--force brings back data deleted since the backup"}
 	case errors.As(err, &p) && p.Status < 500:
 		return c.asked(err)
 	}

@@ -29,15 +29,15 @@ type benchVerb struct {
 
 // Help implements kong.HelpProvider.
 func (benchVerb) Help() string {
-	return `Of ten requests, two write a post, four read a post and four read a home timeline. They are spread
-over all nodes that can be reached; one that a node does not answer, or answers with 503, is sent to
-the next. The test accounts are named bench_…, post only
-to their followers, and are deleted at the end.
+	return `Of every ten requests, two create a post, four read a post and four read a home timeline. They are
+spread over all reachable nodes. If a node does not answer or returns 503, the request is retried on
+the next one. The test accounts are named bench_…, post only to their
+followers, and are deleted at the end.
 
-An account posts at most as often as the nodes' --posts-per-minute allows: give long runs on fast
-machines more --accounts.
+Each account is limited by the nodes' --posts-per-minute, so use more --accounts for long runs on
+fast machines.
 
-  ELSEWHERE   requests answered by another node than the first one tried
+  ELSEWHERE   requests answered by a node other than the first one tried
   FAILED      requests answered by no node
 
 Examples:

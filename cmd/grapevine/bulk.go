@@ -12,14 +12,14 @@ import (
 
 type bulkVerb struct {
 	operator `embed:""`
-	File     string `arg:"" help:"The file to take, or - for standard input."`
-	Source   string `placeholder:"NAME" help:"Where the ids in the file are from, if you take the data of several systems."`
-	Zone     string `placeholder:"ZONE" help:"The time zone of times that name none, such as UTC or Europe/Paris."`
+	File     string `arg:"" help:"The file to import, or - for standard input."`
+	Source   string `placeholder:"NAME" help:"A name for the source system. Use it when you import from several systems."`
+	Zone     string `placeholder:"ZONE" help:"The time zone for times that have none, such as UTC or Europe/Paris."`
 }
 
 // Help implements kong.HelpProvider.
 func (bulkVerb) Help() string {
-	return `The file has a JSON object a line, with the ids of the other system:
+	return `The file has one JSON object per line, with the ids of the source system:
 
   {"type":"user","id":"17","username":"ada","created_at":"2024-05-01T12:00:00Z"}
   {"type":"user","id":18,"username":"bob","email":"bob@example.org","password_hash":"$2b$12$…"}
@@ -30,9 +30,8 @@ func (bulkVerb) Help() string {
   grapevine bulk forum.ndjson --data /var/lib/grapevine
   sqlite3 -json forum.db "SELECT 'user' type, id, username FROM users" | grapevine bulk - --data DIR
 
-Take a file again as often as you like: what is here stays as it is. Nobody is notified. Lines that
-are refused are named with what to mend; the exit code is 1 if there are any. /docs on any node lists
-all members.`
+Importing a file again is safe: existing data is unchanged. Nobody is notified. Rejected lines are
+listed with the reason, and the exit code is 1 if there are any. /docs on any node lists all fields.`
 }
 
 func (v *bulkVerb) Run(c *console) error {
@@ -43,7 +42,7 @@ func (v *bulkVerb) Run(c *console) error {
 	in := os.Stdin
 	if v.File != piped {
 		if in, err = os.Open(v.File); err != nil {
-			return &hinted{err, "name a file with a JSON object a line, or - for standard input"}
+			return &hinted{err, "specify a file with one JSON object per line, or - for standard input"}
 		}
 		defer in.Close()
 	}
@@ -59,16 +58,16 @@ func (v *bulkVerb) Run(c *console) error {
 	if c.json {
 		err = c.encode(done)
 	} else {
-		_, err = fmt.Fprintf(c.out, "%s, %s, %s and %s made; %s here already; %s refused.\n", count(done.Users, "account"), count(done.Follows, "follow"),
+		_, err = fmt.Fprintf(c.out, "%s, %s, %s and %s created; %s already present; %s rejected.\n", count(done.Users, "account"), count(done.Follows, "follow"),
 			count(done.Posts, "post"), count(done.Likes, "like"), count(done.Unchanged, "line"), count(done.Refused, "line"))
 	}
 	switch {
 	case err != nil:
 		return err
 	case !done.Complete:
-		return &hinted{fmt.Errorf("the file was not read to its end: %s", done.Detail), "run the command again; what is here stays as it is"}
+		return &hinted{fmt.Errorf("the file was not read completely: %s", done.Detail), "run the command again; existing data is unchanged"}
 	case done.Refused > 0:
-		return &hinted{fmt.Errorf("%s refused", count(done.Refused, "line")), "mend these lines, and take the file again; what is here stays as it is"}
+		return &hinted{fmt.Errorf("%s refused", count(done.Refused, "line")), "fix these lines and import the file again; existing data is unchanged"}
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ type bundle struct {
 func writeBundle(c *console, path string, x examination, d diagnosis) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return &hinted{fmt.Errorf("writing the bundle: %w", err), "name a file that is not there yet, in a directory that you may write to"}
+		return &hinted{fmt.Errorf("writing the bundle: %w", err), "choose a new file in a writable directory"}
 	}
 	defer func() {
 		if err != nil {

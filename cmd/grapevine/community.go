@@ -15,13 +15,13 @@ import (
 // communityVerbs show and change the rules of the community.
 type communityVerbs struct {
 	Show     rulesVerb    `cmd:"" default:"withargs" help:"Show the settings, the filters and the newest invitations."`
-	Set      setRulesVerb `cmd:"" help:"Change who may sign up, and what new accounts may do."`
+	Set      setRulesVerb `cmd:"" help:"Change the sign-up policy and the limits for new accounts."`
 	Describe describeVerb `cmd:"" help:"Show or change the name, description, rules, contact and picture."`
-	Block    filterVerb   `cmd:"" help:"Refuse texts with some words or links."`
-	Hold     filterVerb   `cmd:"" help:"Have moderators approve posts with some words or links."`
+	Block    filterVerb   `cmd:"" help:"Reject text that contains certain words or links."`
+	Hold     filterVerb   `cmd:"" help:"Hold posts that contain certain words or links for review."`
 	Allow    endRuleVerb  `cmd:"" help:"Remove a filter."`
-	Invite   inviteVerb   `cmd:"" help:"Print the link of a new invitation."`
-	Uninvite endRuleVerb  `cmd:"" help:"End an invitation."`
+	Invite   inviteVerb   `cmd:"" help:"Create an invitation and print its link."`
+	Uninvite endRuleVerb  `cmd:"" help:"Revoke an invitation."`
 }
 
 type rulesVerb struct {
@@ -30,7 +30,7 @@ type rulesVerb struct {
 
 // Help implements kong.HelpProvider.
 func (rulesVerb) Help() string {
-	return `They are kept in the cluster, and hold on every node.
+	return `They are stored in the cluster and apply on every node.
 
   grapevine community --secret-file secret`
 }
@@ -71,13 +71,13 @@ func ruleRows(s social.Settings) *rows {
 type setRulesVerb struct {
 	staff         `embed:""`
 	SignUp        *social.SignUpMode `enum:"open,invite,approval,closed" placeholder:"MODE" help:"Who may sign up: ${enum}."`
-	NewcomerDays  *int               `placeholder:"N" help:"An account is new until its first post is so many days old; with 0 none is."`
-	NewcomerPosts *int               `placeholder:"N" help:"The posts of a new account within 24 hours."`
+	NewcomerDays  *int               `placeholder:"N" help:"An account is new until its first post is this many days old; 0 turns the restrictions off."`
+	NewcomerPosts *int               `placeholder:"N" help:"How many posts a new account can make in 24 hours."`
 }
 
 // Help implements kong.HelpProvider.
 func (setRulesVerb) Help() string {
-	return `Posts of new accounts with a link, or more than five mentions, wait for a moderator.
+	return `Posts by new accounts are held for review if they have a link or more than five mentions.
 
   grapevine community set --sign-up approval --newcomer-days 3 --secret-file secret`
 }
@@ -97,7 +97,7 @@ type describeVerb struct {
 	Name        *string  `help:"The name of the community."`
 	Description *string  `placeholder:"TEXT" help:"What it is about. Apps use the first paragraph as a summary."`
 	Rule        []string `sep:"none" placeholder:"TEXT" help:"A rule; repeat the flag for each. Replaces all rules."`
-	Contact     *string  `placeholder:"ADDRESS" help:"How to reach the admins, usually an e-mail address."`
+	Contact     *string  `placeholder:"ADDRESS" help:"How to reach the admins, usually an email address."`
 	ContactUser *string  `placeholder:"USER" help:"The account to contact, as an id or @name."`
 	Picture     *string  `placeholder:"FILE" help:"A picture to upload."`
 }
@@ -168,12 +168,12 @@ func (v *describeVerb) change(c *console, as *client.Client) error {
 // filterVerb adds a filter that does what the verb is called.
 type filterVerb struct {
 	staff  `embed:""`
-	Phrase string `arg:"" help:"Words, a #hashtag or an address."`
+	Phrase string `arg:"" help:"Words, a #hashtag, a domain or a URL."`
 }
 
 // Help implements kong.HelpProvider.
 func (filterVerb) Help() string {
-	return `Whole words count, whatever their case and accents. What was written before stays.
+	return `Filters match whole words, ignoring case and accents. Existing posts are not affected.
 
   grapevine community block spam.example --secret-file secret
   grapevine community hold "free money" --secret-file secret`
@@ -185,7 +185,7 @@ func (v *filterVerb) Run(c *console, called *kong.Context) error {
 		if err != nil {
 			return err
 		}
-		return c.say(f, "the filter holds from now on; its id is "+f.ID)
+		return c.say(f, "filter added; its id is "+f.ID)
 	})
 }
 
@@ -196,7 +196,7 @@ type endRuleVerb struct {
 
 // Help implements kong.HelpProvider.
 func (endRuleVerb) Help() string {
-	return `Posts that are held, and accounts that were invited, stay as they are.
+	return `Posts that are already held and accounts that were already invited are not affected.
 
   grapevine community allow 0000000000000V8B2N5Y4T9XWD --secret-file secret
   grapevine community uninvite 01JCQ0M3E7ZK6V8B2N5Y4T9XWD --secret-file secret`
@@ -211,19 +211,19 @@ func (v *endRuleVerb) Run(c *console, called *kong.Context) error {
 		if err := end(c.ctx, v.ID); err != nil {
 			return err
 		}
-		return c.say(map[string]string{"ended": v.ID}, "it holds no more")
+		return c.say(map[string]string{"ended": v.ID}, "it no longer applies")
 	})
 }
 
 type inviteVerb struct {
 	staff `embed:""`
-	Uses  int `default:"1" help:"How many accounts can be made with it. (${default})"`
-	Days  int `default:"7" help:"How long it is good. (${default})"`
+	Uses  int `default:"1" help:"How many accounts can sign up with it. (${default})"`
+	Days  int `default:"7" help:"How long it is valid. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (inviteVerb) Help() string {
-	return `The link leads to the node that is asked, and its path works on every node.
+	return `The link points to the node that you query, but its path works on every node.
 
   grapevine community invite --uses 20 --days 30 --secret-file secret`
 }

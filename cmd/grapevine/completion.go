@@ -15,7 +15,7 @@ type completionVerb struct {
 
 // Help implements kong.HelpProvider.
 func (completionVerb) Help() string {
-	return `Add the line for bash to ~/.bashrc to have it in every shell:
+	return `Add the line for bash to ~/.bashrc to enable it in every shell:
 
   source <(grapevine completion bash)
   grapevine completion zsh > "${fpath[1]}/_grapevine"

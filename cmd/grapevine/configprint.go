@@ -19,7 +19,7 @@ type configPrintVerb struct {
 // Help implements kong.HelpProvider.
 func (configPrintVerb) Help() string {
 	return `Pass the same flags and environment as to grapevine node. A flag overrides the environment, which
-overrides the file of --config. Mistakes are listed, and the exit code is then 2. Secrets are never
+overrides the --config file. Errors are listed, with exit code 2. Secrets are never
 printed.
 
   grapevine config print --config /etc/grapevine.yaml
@@ -57,7 +57,7 @@ type configExampleVerb struct{}
 
 // Help implements kong.HelpProvider.
 func (configExampleVerb) Help() string {
-	return `Every setting is in it with its default, commented out.
+	return `The file lists every setting with its default, commented out.
 
   grapevine config example > grapevine.yaml`
 }

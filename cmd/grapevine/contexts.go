@@ -32,7 +32,7 @@ type target struct {
 func contextsPath() (string, error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "", &hinted{fmt.Errorf("finding the directory of the user's settings: %w", err), "set HOME or XDG_CONFIG_HOME"}
+		return "", &hinted{fmt.Errorf("finding the user's configuration directory: %w", err), "set HOME or XDG_CONFIG_HOME"}
 	}
 	return filepath.Join(dir, "grapevine", "contexts.json"), nil
 }
@@ -97,7 +97,7 @@ func (all contexts) find(name string) (target, error) {
 	if !ok {
 		return target{}, &hinted{
 			fmt.Errorf("there is no context %q; there are %s", name, all.names()),
-			"`grapevine context add " + name + " --node URL` makes it",
+			"`grapevine context add " + name + " --node URL` creates it",
 		}
 	}
 	return found, nil
@@ -188,7 +188,7 @@ GRAPEVINE_NODE override them.`
 
 func (v *contextAddVerb) Run(c *console) error {
 	if c.given.Node == "" {
-		return usage{errors.New("context add: name a node of the cluster with --node URL")}
+		return usage{errors.New("context add: specify a node of the cluster with --node URL")}
 	}
 	all, err := loadContexts()
 	if err != nil {
@@ -214,7 +214,7 @@ type contextUseVerb struct {
 
 // Help implements kong.HelpProvider.
 func (contextUseVerb) Help() string {
-	return `Commands then ask this cluster, unless told otherwise with --context or --node.
+	return `Commands then use this cluster, unless you pass --context or --node.
 
   grapevine context use prod`
 }

@@ -14,7 +14,7 @@ import (
 // convertVerb is the converter that a node starts for a picture: see pictures.New.
 type convertVerb struct {
 	Type   string `arg:"" enum:"image/heic,image/avif"`
-	Memory uint64 `arg:"" help:"The most bytes to use."`
+	Memory uint64 `arg:"" help:"Memory limit in bytes."`
 }
 
 func (v *convertVerb) Run(c *console) error {

@@ -17,7 +17,7 @@ type doctorVerb struct {
 	operator `embed:""`
 
 	Timeout time.Duration `default:"5s" help:"Time to wait for each answer. (${default})"`
-	Bundle  string        `type:"path" placeholder:"FILE" help:"Write the findings and the data behind them to a .tar.gz file, to send to somebody who helps."`
+	Bundle  string        `type:"path" placeholder:"FILE" help:"Write the findings and diagnostic data to a .tar.gz file that you can share for support."`
 }
 
 // Help implements kong.HelpProvider.
@@ -33,8 +33,8 @@ what to do. Exit code 0 means that nothing was found.
 Clocks, links and settings are checked only with the operator token. Disk speed is measured over
 three seconds, from the writes that happen in that time: run this while the cluster is in use.
 
-The bundle holds the answers and metrics of all nodes, for somebody who helps you. It has no secrets,
-tokens, posts or usernames, but it does have the addresses of the nodes: read it before you send it.`
+The support bundle contains the status and metrics of all nodes. It has no secrets, tokens, posts or
+usernames, but it does include node addresses, so review it before you share it.`
 }
 
 func (v *doctorVerb) Run(c *console) error {
@@ -83,7 +83,7 @@ func examine(c *console, wait time.Duration, operates bool) (examination, error)
 		return examination{}, err
 	}
 	if isTerminal(c.err) {
-		fmt.Fprintf(c.err, "watching what the nodes do for %s\n", betweenLooks)
+		fmt.Fprintf(c.err, "monitoring the nodes for %s\n", betweenLooks)
 	}
 	if !pause(c.ctx, betweenLooks) {
 		return examination{}, c.ctx.Err()
@@ -193,7 +193,7 @@ func (d diagnosis) print(c *console) {
 		fmt.Fprintf(c.out, "- %s: not checked, needs the operator token: add --secret-file FILE or --data DIR, or set GRAPEVINE_TOKEN\n", name)
 	}
 	for _, name := range d.Unseen {
-		fmt.Fprintf(c.out, "- node %s: nothing of it was checked, since it does not answer\n", name)
+		fmt.Fprintf(c.out, "- node %s: not checked, because it does not answer\n", name)
 	}
 	switch {
 	case d.Well:
@@ -202,7 +202,7 @@ func (d diagnosis) print(c *console) {
 		fmt.Fprintf(c.out, "\n%s.\n", count(len(d.Findings), "finding"))
 	}
 	if d.Bundle != "" {
-		fmt.Fprintf(c.out, "The bundle is in %s; read it before you send it.\n", d.Bundle)
+		fmt.Fprintf(c.out, "The bundle is in %s; review it before you share it.\n", d.Bundle)
 	}
 }
 
@@ -226,8 +226,8 @@ func (x examination) fullDisks() (found []client.Finding) {
 	for _, a := range x.loads {
 		if free := a.said.Disk.FreeBytes; a.err == nil && free > 0 && free < littleFree {
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s has %s of disk left; below 256 MiB it takes no writes", short(a.member.ID), size(int64(free))),
-				Do:   "free space in the file system of its --data, give it a larger one, or spread the data with another node (`grapevine ring plan --add 100 --secret-file FILE`)",
+				What: fmt.Sprintf("node %s has %s of disk space left; below 256 MiB it rejects writes", short(a.member.ID), size(int64(free))),
+				Do:   "free space in the file system of its --data, move it to a larger disk, or add a node (`grapevine ring plan --add 100 --secret-file FILE`)",
 			})
 		}
 	}
@@ -247,8 +247,8 @@ func (x examination) slowDisks() (found []client.Finding) {
 		slow := syncs - quicker(slowSync, client.BucketsSince(before.Disk.Buckets, a.said.Disk.Buckets))
 		if slow >= enoughSlow && slow > slowShare*syncs {
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s syncs its disk slowly: %.0f of the %.0f syncs of the last %.1f s took over %.0f ms", short(a.member.ID), slow, syncs, a.said.UptimeSeconds-before.UptimeSeconds, 1000*slowSync),
-				Do:   "every write waits for it: put --data on a local SSD, and look for other programs on that disk with `iostat -x 1`",
+				What: fmt.Sprintf("node %s has slow disk syncs: %.0f of %.0f syncs in the last %.1f s took over %.0f ms", short(a.member.ID), slow, syncs, a.said.UptimeSeconds-before.UptimeSeconds, 1000*slowSync),
+				Do:   "every write waits for a sync: put --data on a local SSD, and check for other programs using that disk with `iostat -x 1`",
 			})
 		}
 	}
@@ -278,9 +278,9 @@ func (x examination) clocks() (found []client.Finding) {
 		}
 		what := fmt.Sprintf("the clock of node %s is %s %s the others", short(id), apart(offset), way)
 		if math.Abs(offset) > refusedAhead {
-			what += ", beyond the 60 s up to which the clocks of nodes follow one another: the later of two changes may lose"
+			what += ", more than the 60 s that nodes tolerate: a newer change can lose to an older one"
 		}
-		found = append(found, client.Finding{What: what, Do: "set the clock and keep it so: `timedatectl set-ntp true`, or chrony; `chronyc tracking` shows how well"})
+		found = append(found, client.Finding{What: what, Do: "synchronize the clock with `timedatectl set-ntp true` or chrony; check it with `chronyc tracking`"})
 	}
 	return found
 }
@@ -298,17 +298,17 @@ func (x examination) missing() (found []client.Finding) {
 		if seen.Apart(l.From, l.To) || !oneWay && l.From > l.To {
 			continue // reported by status, or for the opposite direction
 		}
-		what := fmt.Sprintf("nodes %s and %s get no answer from one another over the streams that data goes over: %s", short(l.From), short(l.To), l.Error)
+		what := fmt.Sprintf("nodes %s and %s cannot reach each other on the data streams: %s", short(l.From), short(l.To), l.Error)
 		if oneWay {
 			what = fmt.Sprintf("the link between %s and %s works one way only: %s gets no answer: %s", short(l.From), short(l.To), short(l.From), l.Error)
 		}
-		found = append(found, client.Finding{What: what, Do: fmt.Sprintf("let TCP through from %s to the --p2p address of %s, and see that --advertise of %s names a host that %s reaches", short(l.From), short(l.To), short(l.To), short(l.From))})
+		found = append(found, client.Finding{What: what, Do: fmt.Sprintf("allow TCP from %s to the --p2p address of %s, and check that --advertise of %s is a host that %s can reach", short(l.From), short(l.To), short(l.To), short(l.From))})
 	}
 	for _, l := range r.Links {
 		if l.Works && l.RTT > farAway && l.From < l.To {
 			found = append(found, client.Finding{
 				What: fmt.Sprintf("a round trip between nodes %s and %s takes %.0f ms", short(l.From), short(l.To), l.RTT),
-				Do:   "writes wait for it: keep the owners of a row nearer to one another, or see what loads the link; `grapevine rtt --watch --secret-file FILE` shows all of them",
+				Do:   "writes wait for it: place the nodes closer together, or check what is loading the link; `grapevine rtt --watch --secret-file FILE` shows all links",
 			})
 		}
 	}
@@ -346,8 +346,8 @@ func (x examination) misconfigured() (found []client.Finding) {
 	zones := grouped(nodes, func(v client.NodeReport) string { return v.Member.Zone })
 	if without := zones[""]; len(without) > 0 && len(zones) > 1 {
 		found = append(found, client.Finding{
-			What: fmt.Sprintf("node %s has no zone, though others have: its copies are not kept apart from theirs", strings.Join(without, ", ")),
-			Do:   "start it with --zone NAME of what fails together with it, or none of the nodes with any",
+			What: fmt.Sprintf("node %s has no zone, but others do: its copies may share a failure domain with theirs", strings.Join(without, ", ")),
+			Do:   "start it with --zone NAME, or remove the zones from all nodes",
 		})
 	}
 	if n := len(zones); n > 1 && zones[""] == nil && n < x.overview.Ring.Copies {
@@ -360,7 +360,7 @@ func (x examination) misconfigured() (found []client.Finding) {
 	if x.overview.Ring.Copies == 1 && len(nodes) > 1 {
 		found = append(found, client.Finding{
 			What: "the cluster keeps one copy of each row: the loss of any disk loses data",
-			Do:   "back it up with `grapevine backup all.gvb --secret-file FILE`, make a cluster with --copies 3, and restore it there",
+			Do:   "back it up with `grapevine backup all.gvb --secret-file FILE`, create a cluster with --copies 3, and restore it there",
 		})
 	}
 	return found
@@ -376,8 +376,8 @@ func unreachable(nodes []client.NodeReport) (found []client.Finding) {
 	for _, v := range nodes {
 		if v.Member.P2P != "" && loopback(v) {
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s tells the others to reach it at %s, which is their own machine", short(v.Member.ID), v.Member.P2P),
-				Do:   "start it with --advertise HOST, an address that the others reach",
+				What: fmt.Sprintf("node %s advertises %s, a loopback address that other machines cannot reach", short(v.Member.ID), v.Member.P2P),
+				Do:   "start it with --advertise HOST, an address that the others can reach",
 			})
 		}
 	}
@@ -395,13 +395,13 @@ func (x examination) backlogs() (found []client.Finding) {
 			continue
 		}
 		if w.Fanout > manyWaiting {
-			add(a, "%.0f changes wait for their consequences: timelines are late", w.Fanout, "see with `grapevine top` what is written so much, and whether CPU or disk is at its end; another node takes a share")
+			add(a, "%.0f changes are waiting for fan-out: timelines are delayed", w.Fanout, "use `grapevine top` to find the heavy writers and check whether CPU or disk is saturated; adding a node spreads the load")
 		}
 		if w.Search > manyWaiting {
-			add(a, "%.0f changes are not yet found by searches", w.Search, "it catches up by itself when there is less to write, which `grapevine top` shows; when it does not, see the log of the node")
+			add(a, "%.0f changes are not in the search index yet", w.Search, "it catches up when the write load drops (see `grapevine top`); if it does not, check the node's log")
 		}
 		if w.Unacknowledged > manyUnacked {
-			add(a, "%s of writes wait for another owner", size(int64(w.Unacknowledged)), "an owner is slow or hard to reach: see `grapevine rtt --secret-file FILE`, and the disks above")
+			add(a, "%s of writes are waiting for another owner", size(int64(w.Unacknowledged)), "an owner is slow or hard to reach: see `grapevine rtt --secret-file FILE`, and the disks above")
 		}
 	}
 	return found
@@ -424,13 +424,13 @@ func (x examination) stuck() (found []client.Finding) {
 		switch name := short(v.Member.ID); {
 		case len(dead) > 0 && s.LogEntries > 0:
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s keeps %s and %s for %s, down", name, count(int(s.LogEntries), "log entry"), count(int(s.Marks), "delete marker"), strings.Join(dead, ", ")),
+				What: fmt.Sprintf("node %s keeps %s and %s for %s, down", name, count(int(s.LogEntries), "log entry"), count(int(s.Marks), "tombstone"), strings.Join(dead, ", ")),
 				Do:   fmt.Sprintf("start it; if it will never return, `grapevine forget %s --secret-file FILE`", dead[0]),
 			})
 		case len(alive) > 0 && s.LogEntries > muchLogged:
 			found = append(found, client.Finding{
-				What: fmt.Sprintf("node %s keeps %d log entries for %s, alive", name, s.LogEntries, strings.Join(alive, ", ")),
-				Do:   "it does not confirm what it has: look at its log, and at the link to it with `grapevine rtt --secret-file FILE`",
+				What: fmt.Sprintf("node %s keeps %d log entries for %s, which is alive", name, s.LogEntries, strings.Join(alive, ", ")),
+				Do:   "it is not confirming its writes: check its log, and check the link to it with `grapevine rtt --secret-file FILE`",
 			})
 		}
 	}
@@ -443,16 +443,16 @@ type unevenness struct{ setting, comes string }
 
 func unevennesses() []unevenness {
 	return []unevenness{
-		{"admin", "the others show the cluster to whoever reaches their API"},
+		{"admin", "the others expose cluster operations on their public API"},
 		{"tls-cert", "passwords and tokens go to the others in clear text"},
-		{"s3", "clients of S3 find no object store at the others"},
-		{"trusted-proxies", "the others take all clients behind a proxy for one, and bound them together"},
-		{"signups-per-minute", "whom it bounds makes accounts at the others"},
-		{"webhook-allow-private", "which node sends a webhook decides whether it may go to a private address"},
-		{"link-previews", "links in posts have no previews at the others"},
-		{"drain-seconds", "the others refuse requests while they are restarted"},
-		{"otlp-endpoint", "traces lack what the others do"},
-		{"unsafe-faults", "it is for tests of partitions only, and lets the operator cut these nodes off"},
+		{"s3", "S3 clients cannot use the others"},
+		{"trusted-proxies", "the others rate-limit all clients behind a proxy as one"},
+		{"signups-per-minute", "clients can bypass the sign-up limit on the others"},
+		{"webhook-allow-private", "whether a webhook can reach a private address depends on which node sends it"},
+		{"link-previews", "the others serve no link previews"},
+		{"drain-seconds", "the others reject requests while they restart"},
+		{"otlp-endpoint", "traces are missing the work of the others"},
+		{"unsafe-faults", "it is only for testing network splits, and lets the operator cut these nodes off"},
 	}
 }
 
@@ -473,7 +473,7 @@ func (x examination) uneven() (found []client.Finding) {
 		if len(with) > 0 && len(without) > 0 {
 			found = append(found, client.Finding{
 				What: fmt.Sprintf("--%s is set on %s and not on %s: %s", u.setting, strings.Join(with, ", "), strings.Join(without, ", "), u.comes),
-				Do:   "start all nodes with it, one after another, or none; `grapevine config print`, given what a node is started with, tells where a setting comes from",
+				Do:   "set it on all nodes or none, restarting one at a time; `grapevine config print` with a node's flags shows where each setting comes from",
 			})
 		}
 	}

@@ -24,11 +24,11 @@ const maxAsked = 16
 
 // errHidden means that a node's API listens on the loopback interface of another machine,
 // as it does by default.
-var errHidden = errors.New("its API listens on the loopback of its own machine")
+var errHidden = errors.New("its API listens only on its own loopback address")
 
 // errUnmet means that the asked node does not know a node's addresses, because it has had
 // no contact with that node since it started.
-var errUnmet = errors.New("it has not been met since the asked node started")
+var errUnmet = errors.New("the queried node has not seen it since starting")
 
 // everyone sends a question to the node of c and to all members of the ring that it
 // knows. The answers are sorted by node id. The function named returns the id of the node

@@ -23,16 +23,16 @@ asked for its copy.
   grapevine explain 01JCQ0M3E7ZK6V8B2N5Y4T9XWD:@bob   # is it in bob's home?
   grapevine explain @bob:@ada                         # does bob follow ada?
 
-For each write, the answer lists the nodes by what they have of it:
+For each write, the output groups the nodes by its state there:
 
-  HAS     they have it, and it counts
+  HAS     they have it, and it is in effect
   ENDED   they have seen it, but it was deleted or overwritten since
   LACKS   it has not reached them yet
 
-Texts are not shown, only their size and a digest: equal digests mean equal texts.
+Text is shown only as its size and a digest; equal digests mean equal text.
 
-Everything is explained only with the operator token. With the token of an account in --token, the answer is
-what that account may see, and without any what everybody may see; the rest is as if it had never been.`
+The operator token shows everything. With an account's token in --token, the output covers only what
+that account can see; with no token, only public data.`
 }
 
 func (v *explainVerb) Run(c *console) error {

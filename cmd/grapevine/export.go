@@ -16,13 +16,13 @@ type exportVerb struct {
 	operator `embed:""`
 	Dir      string `arg:"" help:"The folder to write to."`
 	Format   string `default:"parquet" enum:"parquet,ndjson" placeholder:"FORMAT" help:"Format of the files: ${enum}. (${default})"`
-	Since    string `placeholder:"TIME" help:"Only what was made or changed since then: a date such as 2026-01-31, or a date and time of RFC 3339."`
-	Direct   bool   `help:"Direct posts, too."`
+	Since    string `placeholder:"TIME" help:"Export only data created or changed since then: a date such as 2026-01-31, or an RFC 3339 time."`
+	Direct   bool   `help:"Include direct posts."`
 }
 
 // Help implements kong.HelpProvider.
 func (exportVerb) Help() string {
-	return `Writes the data of the cluster to files that DuckDB, pandas and Spark read as they are: a folder for each
+	return `Writes the cluster's data to files that DuckDB, pandas and Spark read directly: a folder for each
 table, with a file for each partition. The tables are those of grapevine replica.
 
   grapevine export monday --data /var/lib/grapevine
@@ -30,10 +30,10 @@ table, with a file for each partition. The tables are those of grapevine replica
              JOIN 'monday/users/*.parquet' u ON u.id = p.author_id GROUP BY 1 ORDER BY 2 DESC"
   python -c "import pandas; print(pandas.read_parquet('monday/follows'))"
 
-Each partition is taken as it was at one moment, so everything of an account is in accord. If the
-export is interrupted, run the same command again: it goes on with the partitions that are missing.
-With --since, what was deleted is not in the files, and polls that were still open then are. Passwords
-and tokens never are.`
+Each partition is a consistent snapshot, and all of an account's data is in one partition. If the
+export is interrupted, run the same command again to write the missing partitions. With --since,
+deletions are not included, but polls that were still open at that time are. Passwords and tokens
+are never exported.`
 }
 
 func (v *exportVerb) Run(c *console) error {
@@ -52,10 +52,10 @@ func (v *exportVerb) Run(c *console) error {
 	plan.Cluster, plan.Partitions = ring.Cluster, ring.Partitions
 	folder, err := dump.Open(v.Dir, plan)
 	if errors.Is(err, dump.ErrOther) {
-		return &hinted{err, "name another folder, or repeat the command that this one is from"}
+		return &hinted{err, "choose another folder, or repeat the command that created this one"}
 	}
 	if err != nil {
-		return &hinted{err, "name a folder that you may write to"}
+		return &hinted{err, "choose a writable folder"}
 	}
 	var rows, done atomic.Int64
 	all, err := api.EachPartition(c.ctx, func(p int) bool { return !folder.Has(p) }, func(ctx context.Context, node *client.Client, partition int) error {
@@ -70,9 +70,9 @@ func (v *exportVerb) Run(c *console) error {
 		return err
 	})
 	if err != nil {
-		do := "run the command again: it goes on with the partitions that are missing"
+		do := "run the command again to write the missing partitions"
 		if errors.As(err, new(*fs.PathError)) {
-			do = "see that the disk has free space, and run the command again"
+			do = "check that the disk has free space, and run the command again"
 		}
 		return &hinted{err, do}
 	}

@@ -10,20 +10,19 @@ import (
 
 type insightsVerb struct {
 	operator `embed:""`
-	By       string        `default:"day" enum:"day,week,month" placeholder:"PERIOD" help:"What to count by: ${enum}. (${default})"`
+	By       string        `default:"day" enum:"day,week,month" placeholder:"PERIOD" help:"Period to group by: ${enum}. (${default})"`
 	Wait     time.Duration `default:"5m" placeholder:"TIME" help:"How long to wait for nodes that are still counting. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (insightsVerb) Help() string {
-	return `Counts sign-ups, active accounts, posts and follows; how many newcomers came back in later weeks; and
-which hashtags and languages most accounts use. What was deleted counts no more.
+	return `Counts sign-ups, active accounts, posts and follows; the weekly retention of new accounts; and
+the most used hashtags and languages. Deleted data is not counted.
 
   grapevine insights --by week --data /var/lib/grapevine
   grapevine insights --by month -o json | jq '.periods[] | [.start, .active]'
 
-The nodes read all that accounts did, beside their other work. The first time that takes a while in a
-large cluster.`
+The nodes compute the figures in the background. The first run can take a while in a large cluster.`
 }
 
 // recount is the pause before nodes that are still counting are asked again.
@@ -55,7 +54,7 @@ func (c *console) printInsights(all client.Insights) {
 	for _, p := range all.Periods {
 		periods.add(p.Start, p.SignUps, p.Active, p.Posts, p.Replies, p.Follows, p.Likes)
 	}
-	newcomers := head("newcomers of", "sign-ups", "active in that week and later ones")
+	newcomers := head("signed up in week", "sign-ups", "active in that week and later ones")
 	for _, n := range all.Retention {
 		newcomers.add(n.Week, n.SignUps, strings.Trim(fmt.Sprint(n.Active), "[]"))
 	}
@@ -71,6 +70,6 @@ func (c *console) printInsights(all client.Insights) {
 		fmt.Fprintln(c.out)
 	}
 	if missing := all.Coverage.Asked - all.Coverage.Answered; missing > 0 {
-		fmt.Fprintf(c.out, "These figures lack %d of %d partitions: they are still being counted, or no node that has them answers. Run the command again.\n", missing, all.Coverage.Asked)
+		fmt.Fprintf(c.out, "These figures are missing %d of %d partitions, which are still being counted or are unreachable. Run the command again.\n", missing, all.Coverage.Asked)
 	}
 }

@@ -33,7 +33,7 @@ func TestTopMakesRatesOfTwoLooksAndSumsWhatIsHot(t *testing.T) {
 	if n := r.Nodes[0]; n.Requests != 10 || n.Writes != 3 || n.P99 <= 0 || n.P99 > 10 {
 		t.Errorf("%+v", n)
 	}
-	if r.Nodes[2].Error != "no rates yet: it has answered once" || r.Nodes[3].Error != "refused" {
+	if r.Nodes[2].Error != "no rates yet: waiting for a second sample" || r.Nodes[3].Error != "refused" {
 		t.Errorf("%+v", r.Nodes)
 	}
 	if len(r.Partitions) != 1 || r.Partitions[0].Writes != 6 || len(r.Keys) != 1 || r.Keys[0].Writes != 4 || r.Keys[0].Over != 2 {
@@ -83,7 +83,7 @@ func TestALinkThatWorksOneWayIsTold(t *testing.T) {
 	}
 	var out bytes.Buffer
 	r.print(&console{out: &out})
-	if !strings.Contains(out.String(), "NO") || !strings.Contains(out.String(), "the other way works") {
+	if !strings.Contains(out.String(), "NO") || !strings.Contains(out.String(), "the reverse direction works") {
 		t.Errorf("%s", out.String())
 	}
 	all[1].said.Links[0] = client.Link{To: "node-a", Error: "timed out"}
@@ -148,14 +148,14 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 		check, want string
 	}{
 		"a disk is nearly full": {func(x *examination) { x.loads[0].said.Disk.FreeBytes = 1 << 30 },
-			"disks: space", "node node-a has 1.0 GiB of disk left"},
+			"disks: space", "node node-a has 1.0 GiB of disk space left"},
 		"a disk is slow": {func(x *examination) {
 			x.earlier[1].said.Disk, x.loads[1].said.Disk = synced(90_000, 0), synced(90_002, 3)
-		}, "disks: speed", "node node-b syncs its disk slowly: 3 of the 5 syncs of the last 2.0 s took over 100 ms"},
+		}, "disks: speed", "node node-b has slow disk syncs: 3 of 5 syncs in the last 2.0 s took over 100 ms"},
 		"a clock is ahead": {func(x *examination) { skew(x.links, 3000) },
 			"clocks", "the clock of node node-c is 3s ahead of the others"},
 		"a clock is far behind": {func(x *examination) { skew(x.links, -90_000) },
-			"clocks", "1m30s behind the others, beyond the 60 s"},
+			"clocks", "1m30s behind the others, more than the 60 s"},
 		"a link works one way": {func(x *examination) { x.links[0].said.Links[0] = client.Link{To: "node-b", Error: "timed out"} },
 			"links", "the link between node-a and node-b works one way only"},
 		"a link is slow": {func(x *examination) { x.links[0].said.Links[0].RTTMillis = 400 },
@@ -169,7 +169,7 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 		}, "configuration", "node node-c has no zone"},
 		"a node tells others the loopback": {func(x *examination) {
 			x.overview.Nodes[0].Member.P2P, x.overview.Nodes[1].Member.P2P = "127.0.0.1:7401", "10.0.0.2:7401"
-		}, "configuration", "node node-a tells the others to reach it at 127.0.0.1:7401"},
+		}, "configuration", "node node-a advertises 127.0.0.1:7401"},
 		"a setting is not on all nodes": {func(x *examination) {
 			x.overview.Nodes[0].Settings = &client.NodeSettings{Common: []string{"drain-seconds", "tls-cert"}}
 			x.overview.Nodes[1].Settings = &client.NodeSettings{Common: []string{"drain-seconds"}}
@@ -183,7 +183,7 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 		"two nodes are cut off from one another": {func(x *examination) {
 			x.overview.Nodes[0].Sees[1].Alive = false
 			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 5, WaitsFor: []client.WaitsFor{{Node: "node-c"}}}
-		}, "status", "node node-a does not reach node node-c"},
+		}, "status", "node node-a cannot reach node node-c"},
 		"a node is down": {func(x *examination) {
 			x.overview.Nodes[2].Health, x.overview.Nodes[2].Error = nil, "refused"
 			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 5, WaitsFor: []client.WaitsFor{{Node: "node-c"}}}

@@ -12,14 +12,14 @@ import (
 
 // jobVerbs show and manage the queues of one account.
 type jobVerbs struct {
-	Queues queuesVerb       `cmd:"" default:"withargs" help:"List the queues of the account, with the number of their jobs."`
+	Queues queuesVerb       `cmd:"" default:"withargs" help:"List the account's queues with their job counts."`
 	List   listJobsVerb     `cmd:"" help:"List the jobs of a queue."`
 	Show   showJobVerb      `cmd:"" help:"Show a job with its payload, its errors and its result."`
-	Retry  retryJobVerb     `cmd:"" help:"Have a job done again, or now; or all dead jobs of a queue."`
+	Retry  retryJobVerb     `cmd:"" help:"Retry a job, run a waiting job now, or retry all dead jobs of a queue."`
 	Delete deleteJobVerb    `cmd:"" help:"Delete a job."`
-	Pause  pauseVerb        `cmd:"" help:"Keep workers from getting the jobs of a queue."`
-	Resume resumeVerb       `cmd:"" help:"Let workers get the jobs of a paused queue again."`
-	Tokens workerTokenVerbs `cmd:"" help:"List, create and revoke tokens that can only work on a queue."`
+	Pause  pauseVerb        `cmd:"" help:"Pause a queue, so that workers get no jobs from it."`
+	Resume resumeVerb       `cmd:"" help:"Resume a paused queue."`
+	Tokens workerTokenVerbs `cmd:"" help:"List, create and revoke worker tokens."`
 }
 
 type queuesVerb struct {
@@ -28,7 +28,7 @@ type queuesVerb struct {
 
 // Help implements kong.HelpProvider.
 func (queuesVerb) Help() string {
-	return `OLDEST says for how long the job has been due that waits longest: if it grows, start more workers.
+	return `OLDEST is the age of the oldest due job. If it grows, start more workers.
 
   export GRAPEVINE_ACCOUNT_TOKEN=TOKEN
   grapevine jobs
@@ -56,12 +56,12 @@ type listJobsVerb struct {
 	owner `embed:""`
 	Queue string          `arg:"" help:"The queue, from grapevine jobs."`
 	State social.JobState `default:"waiting" enum:"waiting,leased,done,dead" help:"List the jobs in this state: ${enum}. (${default})"`
-	Limit int             `default:"100" help:"List at most so many. (${default})"`
+	Limit int             `default:"100" help:"Maximum number of jobs to list. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (listJobsVerb) Help() string {
-	return `Waiting jobs come in the order in which they are done, done and dead ones latest first.
+	return `Waiting jobs are listed in the order in which they will run; done and dead jobs newest first.
 
   grapevine jobs list thumbnails
   grapevine jobs list thumbnails --state dead`
@@ -133,7 +133,7 @@ type retryJobVerb struct {
 
 // Help implements kong.HelpProvider.
 func (retryJobVerb) Help() string {
-	return `The job is due now, with as many attempts as a new one, whether it waits, is dead or is done.
+	return `The job becomes due now and its attempts are reset, whether it is waiting, dead or done.
 
   grapevine jobs retry 01JCQ0M3E7ZK6V8B2N5Y4T9XWD
   grapevine jobs retry --all-dead thumbnails`
@@ -141,7 +141,7 @@ func (retryJobVerb) Help() string {
 
 func (v *retryJobVerb) Run(c *console) error {
 	if (v.ID == "") == (v.AllDead == "") {
-		return usage{errors.New("name either the id of a job, or a queue with --all-dead QUEUE")}
+		return usage{errors.New("specify either a job id, or a queue with --all-dead QUEUE")}
 	}
 	c, err := v.within(c)
 	if err != nil {
@@ -152,7 +152,7 @@ func (v *retryJobVerb) Run(c *console) error {
 		if err != nil {
 			return askedOf(c, err)
 		}
-		return c.say(client.RetriedJobs{Retried: n}, fmt.Sprint("dead jobs that are due again: ", n))
+		return c.say(client.RetriedJobs{Retried: n}, fmt.Sprint("dead jobs retried: ", n))
 	}
 	j, err := c.client.RetryJob(c.ctx, v.ID)
 	if err != nil {
@@ -168,7 +168,7 @@ type deleteJobVerb struct {
 
 // Help implements kong.HelpProvider.
 func (deleteJobVerb) Help() string {
-	return `A worker that has the job is told so when it ends it.
+	return `If the job is leased, the worker gets an error when it reports the result.
 
   grapevine jobs delete 01JCQ0M3E7ZK6V8B2N5Y4T9XWD`
 }
@@ -181,7 +181,7 @@ func (v *deleteJobVerb) Run(c *console) error {
 	if err := c.client.DeleteJob(c.ctx, v.ID); err != nil {
 		return jobAsked(c, err)
 	}
-	return c.say(map[string]string{"deleted": v.ID}, "the job is gone")
+	return c.say(map[string]string{"deleted": v.ID}, "job deleted")
 }
 
 // inQueue is the input of the verbs that concern one queue.
@@ -196,7 +196,7 @@ type pauseVerb struct {
 
 // Help implements kong.HelpProvider.
 func (pauseVerb) Help() string {
-	return `Workers can end the jobs that they have. Jobs can still be added, and schedules go on.
+	return `Workers can finish their current jobs. Jobs can still be added, and schedules keep running.
 
   grapevine jobs pause thumbnails`
 }
@@ -218,7 +218,7 @@ type resumeVerb struct {
 
 // Help implements kong.HelpProvider.
 func (resumeVerb) Help() string {
-	return `Workers that wait get the jobs at once.
+	return `Waiting workers get jobs immediately.
 
   grapevine jobs resume thumbnails`
 }

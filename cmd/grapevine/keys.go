@@ -10,8 +10,8 @@ import (
 
 // keyVerbs manage the access keys of one account.
 type keyVerbs struct {
-	List   keysVerb      `cmd:"" default:"withargs" help:"List the access keys of the account."`
-	Create createKeyVerb `cmd:"" help:"Create an access key, and show its secret this once."`
+	List   keysVerb      `cmd:"" default:"withargs" help:"List the account's access keys."`
+	Create createKeyVerb `cmd:"" help:"Create an access key. Its secret is shown only once."`
 	Revoke revokeKeyVerb `cmd:"" help:"Revoke an access key."`
 }
 
@@ -21,7 +21,7 @@ type keysVerb struct {
 
 // Help implements kong.HelpProvider.
 func (keysVerb) Help() string {
-	return `Clients of S3 sign with such a key. The nodes serve them at the address of --s3.
+	return `S3 clients sign their requests with an access key. Nodes serve S3 at their --s3 address.
 
   export GRAPEVINE_ACCOUNT_TOKEN=TOKEN
   grapevine keys create --description "my laptop"
@@ -47,12 +47,12 @@ func (v *keysVerb) Run(c *console) error {
 
 type createKeyVerb struct {
 	owner       `embed:""`
-	Description string `placeholder:"TEXT" help:"What the key is for."`
+	Description string `placeholder:"TEXT" help:"A label for the key."`
 }
 
 // Help implements kong.HelpProvider.
 func (createKeyVerb) Help() string {
-	return `The output is what a shell needs for the clients of S3:
+	return `The output sets the environment variables that S3 clients read:
 
   eval "$(grapevine keys create)"
   aws --endpoint-url http://HOST:PORT --region us-east-1 s3 mb s3://my-bucket`
@@ -94,7 +94,7 @@ func (v *revokeKeyVerb) Run(c *console) error {
 	if err := c.client.RevokeAccessKey(c.ctx, v.AccessKey); err != nil {
 		return keyAsked(c, err)
 	}
-	return c.say(map[string]string{"revoked": v.AccessKey}, "the key is valid no more")
+	return c.say(map[string]string{"revoked": v.AccessKey}, "key revoked")
 }
 
 // keyAsked adds advice to the error of a request about access keys.

@@ -15,19 +15,19 @@ import (
 
 type leaveVerb struct {
 	operator `embed:""`
-	NoWait   bool          `help:"Return at once, and let the node leave in the background."`
+	NoWait   bool          `help:"Return immediately, and let the node leave in the background."`
 	Timeout  time.Duration `default:"1h" help:"Time to wait. The node continues to leave after that. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (leaveVerb) Help() string {
 	return `The node copies its data to the others, leaves the cluster, prints {"event":"left",…} and exits with 0.
-The cluster serves reads and writes all the while. To see first what would move:
+The cluster keeps serving reads and writes. To preview what would move:
 
   grapevine ring plan --remove 7Qx3fK2a
   grapevine leave --node http://10.0.0.7:7400 --secret-file secret
 
-It does not come back when its service is started again; with an empty --data, the machine joins as a
+It does not rejoin if its service is restarted; with an empty --data, the machine joins as a
 new node. To remove a node that is lost, use grapevine forget.`
 }
 
@@ -64,7 +64,7 @@ func (v *leaveVerb) Run(c *console) error {
 		return c.encode(d)
 	}
 	if v.NoWait {
-		fmt.Fprintf(c.out, "node %s is leaving; `grapevine status` shows how far it is\n", c.called(d.Node))
+		fmt.Fprintf(c.out, "node %s is leaving; `grapevine status` shows its progress\n", c.called(d.Node))
 	} else {
 		fmt.Fprintf(c.out, "node %s has left\n", c.called(d.Node))
 	}
@@ -82,7 +82,7 @@ func (v *leaveVerb) misdirected(c *console, members []client.Member) error {
 		if c.client.Base() == defaultNode {
 			return nil
 		}
-		return &hinted{errors.New("a context names a cluster, and not which of its nodes is to leave"), "name the node with --node URL; `grapevine peers` lists them"}
+		return &hinted{errors.New("a context identifies a cluster, not which of its nodes should leave"), "specify the node with --node URL; `grapevine peers` lists them"}
 	}
 	meant, err := node.ReadID(v.Data)
 	if err != nil {
@@ -92,13 +92,13 @@ func (v *leaveVerb) misdirected(c *console, members []client.Member) error {
 	if answers < 0 || members[answers].ID == string(meant) {
 		return nil
 	}
-	do := "name the node that is to leave with --node URL"
+	do := "specify the node that should leave with --node URL"
 	for _, m := range members {
 		if m.ID == string(meant) && m.HTTP != "" {
-			do = "to have that one leave add --node " + client.URL(m.HTTP)
+			do = "to remove that node, add --node " + client.URL(m.HTTP)
 		}
 	}
-	return &hinted{fmt.Errorf("%s is of node %s, and the node that was asked is %s", v.Data, c.called(string(meant)), c.called(members[answers].ID)), do}
+	return &hinted{fmt.Errorf("%s belongs to node %s, but the queried node is %s", v.Data, c.called(string(meant)), c.called(members[answers].ID)), do}
 }
 
 // departing watches a node that leaves: through its own API while it runs, and through
@@ -140,7 +140,7 @@ func (d *departing) wait(ctx context.Context) error {
 		case <-ctx.Done():
 			return &hinted{
 				fmt.Errorf("node %s has not left yet: %w", d.c.called(d.node), ctx.Err()),
-				"it goes on by itself; `grapevine status` shows how far it is, and what holds it up",
+				"it continues in the background; `grapevine status` shows its progress and what it is waiting for",
 			}
 		}
 	}
@@ -169,13 +169,13 @@ func (d *departing) look(ctx context.Context) (gone bool, err error) {
 		return false, nil
 	case state == "":
 		return false, &hinted{
-			fmt.Errorf("node %s has ended, and no other node answers here", d.c.called(d.node)),
-			"ask another node with `grapevine ring --node URL` whether it is gone from the ring",
+			fmt.Errorf("node %s has stopped, and no other node is reachable from here", d.c.called(d.node)),
+			"run `grapevine ring --node URL` against another node to check that it has left the ring",
 		}
 	}
 	return false, &hinted{
-		fmt.Errorf("node %s has ended, but is still %s in the ring", d.c.called(d.node), state),
-		"start it again and it goes on leaving; when its disk is lost, use `grapevine forget " + d.c.called(d.node) + " --secret-file FILE`",
+		fmt.Errorf("node %s has stopped, but is still %s in the ring", d.c.called(d.node), state),
+		"start it again to finish leaving; if its disk is lost, use `grapevine forget " + d.c.called(d.node) + " --secret-file FILE`",
 	}
 }
 
@@ -209,7 +209,7 @@ func (d *departing) say(text string) {
 func (d *departing) progress(h client.Health) string {
 	switch h.RingState {
 	case "leaving":
-		text := fmt.Sprintf("leaving: the others copy %s", count(h.Partitions.Owned, "partition"))
+		text := fmt.Sprintf("leaving: the other nodes are copying %s", count(h.Partitions.Owned, "partition"))
 		for _, p := range h.Problems {
 			if strings.Contains(p.What, health.HoldsUp) {
 				text += "\n- " + d.names.In(p.What) + "\n  To do: " + d.c.here(d.names.Short(p.Do), operator{})
@@ -217,7 +217,7 @@ func (d *departing) progress(h client.Health) string {
 		}
 		return text
 	case "gone":
-		return fmt.Sprintf("out of the ring: %s to be proved by the others", count(h.Kept.Moved, "partition"))
+		return fmt.Sprintf("out of the ring: waiting for the other nodes to confirm %s", count(h.Kept.Moved, "partition"))
 	}
 	return "about to leave"
 }
@@ -249,7 +249,7 @@ func (v *forgetVerb) Run(c *console) error {
 	case 404:
 		return &hinted{err, "`grapevine ring` lists the members; give a name, an id or a short id"}
 	case 409:
-		return &hinted{err, "a node that is alive leaves with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`; one that was just stopped is taken for dead within seconds"}
+		return &hinted{err, "remove a running node with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`; a node that has just stopped is marked dead within seconds"}
 	}
 	if err != nil {
 		return c.asked(err)

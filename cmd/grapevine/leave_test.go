@@ -44,9 +44,9 @@ func TestWhoMeetsTheOtherProtocolIsToldWhichToName(t *testing.T) {
 	t.Cleanup(clear.Close)
 	t.Cleanup(encrypted.Close)
 	for url, want := range map[string]string{
-		encrypted.URL: "To do: name the certificates of who vouches for the node with --ca FILE",
-		strings.Replace(encrypted.URL, "https", "http", 1): "To do: name the node with https://",
-		strings.Replace(clear.URL, "http", "https", 1):     "To do: the node serves in clear text: name it with http://",
+		encrypted.URL: "To do: pass the CA certificate with --ca FILE",
+		strings.Replace(encrypted.URL, "https", "http", 1): "To do: use https://",
+		strings.Replace(clear.URL, "http", "https", 1):     "To do: the node does not use TLS: use http://",
 	} {
 		var out bytes.Buffer
 		if code := run([]string{"peers", "--node", url}, &out, &out); code != exitFailed || !strings.Contains(out.String(), want) {
@@ -70,11 +70,11 @@ func TestALeavingNodeIsWatchedThroughTheOthersOnceItHasEnded(t *testing.T) {
 		gone        bool
 		want        string // part of the output and the error
 	}{
-		"it copies":                      {own: "leaving", others: "leaving", want: "leaving: the others copy 3 partitions\n"},
-		"it is out, and waits for proof": {own: "gone", others: "gone", want: "out of the ring: 0 partitions to be proved by the others\n"},
+		"it copies":                      {own: "leaving", others: "leaving", want: "leaving: the other nodes are copying 3 partitions\n"},
+		"it is out, and waits for proof": {own: "gone", others: "gone", want: "out of the ring: waiting for the other nodes to confirm 0 partitions\n"},
 		"it has left":                    {others: "gone", gone: true},
-		"it ended before it had left":    {others: "leaving", want: "has ended, but is still leaving in the ring"},
-		"nobody answers":                 {want: "has ended, and no other node answers here"},
+		"it ended before it had left":    {others: "leaving", want: "has stopped, but is still leaving in the ring"},
+		"nobody answers":                 {want: "has stopped, and no other node is reachable from here"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -103,8 +103,8 @@ func TestALeavingNodeTellsWhoHoldsItUp(t *testing.T) {
 		{What: health.Down("node-b", "its copies are missing", health.HoldsUp), Do: "start it; or `grapevine forget node-b --secret-file FILE`"},
 	}}
 	d := departing{c: &console{}, names: health.NamesOf([]client.Member{{ID: "node-b", Name: "web-2", Gossip: "10.0.0.2:7402"}})}
-	want := "leaving: the others copy 183 partitions\n" +
-		"- node web-2 (10.0.0.2:7402) is down: its copies are missing, and the node that leaves waits for it to take over a share\n" +
+	want := "leaving: the other nodes are copying 183 partitions\n" +
+		"- node web-2 (10.0.0.2:7402) is down: its copies are missing, and a leaving node is waiting to hand data over to it\n" +
 		"  To do: start it; or `grapevine forget web-2 --secret-file FILE`"
 	if got := d.progress(h); got != want {
 		t.Errorf("got %q", got)

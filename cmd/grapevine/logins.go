@@ -11,19 +11,19 @@ import (
 
 // logInVerbs show and end the log-ins of one account.
 type logInVerbs struct {
-	List logInsVerb   `cmd:"" default:"withargs" help:"List where the account is logged in, newest first."`
-	End  endLogInVerb `cmd:"" help:"End one of the log-ins."`
+	List logInsVerb   `cmd:"" default:"withargs" help:"List the account's logins, newest first."`
+	End  endLogInVerb `cmd:"" help:"Revoke a login."`
 }
 
 // owner has the flag that names the token of an account.
 type owner struct {
-	AccountToken string `placeholder:"TOKEN" help:"The token of a log-in, from POST /v1/sessions. Other users of this machine can see flags: prefer the variable."`
+	AccountToken string `placeholder:"TOKEN" help:"A login token, from POST /v1/sessions. Prefer the environment variable, because other users of this machine can see flags."`
 }
 
 // within returns a console whose requests act for the account.
 func (o owner) within(c *console) (*console, error) {
 	if o.AccountToken == "" {
-		return nil, usage{errors.New("this needs the token of an account: log in with POST /v1/sessions, and set GRAPEVINE_ACCOUNT_TOKEN")}
+		return nil, usage{errors.New("this needs an account's token: log in with POST /v1/sessions, and set GRAPEVINE_ACCOUNT_TOKEN")}
 	}
 	as := *c
 	as.client = c.client.With(client.WithToken(o.AccountToken))
@@ -36,7 +36,7 @@ type logInsVerb struct {
 
 // Help implements kong.HelpProvider.
 func (logInsVerb) Help() string {
-	return `The log-in of the token that you use is marked with *.
+	return `The current login is marked with *.
 
   export GRAPEVINE_ACCOUNT_TOKEN=TOKEN
   grapevine logins
@@ -78,12 +78,12 @@ func minute(at time.Time) string { return at.Local().Format("2006-01-02 15:04") 
 
 type endLogInVerb struct {
 	owner `embed:""`
-	ID    string `arg:"" help:"The id of the log-in, from grapevine logins."`
+	ID    string `arg:"" help:"The id of the login, from grapevine logins."`
 }
 
 // Help implements kong.HelpProvider.
 func (endLogInVerb) Help() string {
-	return `All tokens of the log-in are refused from then on, and its open streams end.
+	return `Revokes all of the login's tokens and closes its open streams.
 
   grapevine logins end 01JCQ0M3E7ZK6V8B2N5Y4T9XWD`
 }
@@ -96,7 +96,7 @@ func (v *endLogInVerb) Run(c *console) error {
 	if err := c.client.EndLogIn(c.ctx, v.ID); err != nil {
 		return askedOf(c, err)
 	}
-	return c.say(map[string]string{"ended": v.ID}, "its tokens are valid no more")
+	return c.say(map[string]string{"ended": v.ID}, "login revoked")
 }
 
 // askedOf adds advice to the error of a request for an account.

@@ -85,7 +85,7 @@ func told[T any](o client.Overview, part func(client.NodeReport) *T) (out []answ
 		case r.Error != "":
 			a.err = errors.New(r.Error)
 		case said == nil:
-			a.err = errors.New("it does not tell")
+			a.err = errors.New("no reason given")
 		default:
 			a.said = *said
 		}

@@ -29,18 +29,18 @@ const (
 
 // grammar is the command line.
 type grammar struct {
-	Node    string `placeholder:"URL" help:"Ask the node at this URL. By default that of the current context, or http://127.0.0.1:7400."`
-	CA      string `name:"ca" placeholder:"FILE" help:"PEM file of the certificate authorities to trust for https URLs. By default the system's."`
-	Context string `placeholder:"NAME" help:"Ask this cluster, saved with grapevine context add."`
+	Node    string `placeholder:"URL" help:"URL of the node to query. Defaults to the current context, or http://127.0.0.1:7400."`
+	CA      string `name:"ca" placeholder:"FILE" help:"PEM file of the certificate authorities to trust for https URLs. Defaults to the system's."`
+	Context string `placeholder:"NAME" help:"Use this cluster, saved with grapevine context add."`
 	Output  string `short:"o" default:"table" enum:"table,json" placeholder:"FORMAT" help:"Output format: ${enum}. (${default})"`
 
 	Run        nodeVerb         `cmd:"" name:"node" help:"Start a node."`
 	Status     statusVerb       `cmd:"" help:"Show whether the cluster is healthy and, if not, what to do."`
 	Top        topVerb          `cmd:"" help:"Show live throughput, latency, backlogs and hot keys."`
-	Doctor     doctorVerb       `cmd:"" help:"Look for problems, also for those that are only building up."`
+	Doctor     doctorVerb       `cmd:"" help:"Check for problems, including early warning signs."`
 	Peers      peersVerb        `cmd:"" help:"List the nodes of the cluster."`
 	RTT        rttVerb          `cmd:"" name:"rtt" help:"Show the round-trip time between all nodes."`
-	Ring       ringVerbs        `cmd:"" help:"Show how the data is shared out, or plan a change."`
+	Ring       ringVerbs        `cmd:"" help:"Show how the data is distributed, or plan a change."`
 	Partitions partitionsVerb   `cmd:"" help:"List the partitions and the nodes that store them."`
 	Locate     locateVerb       `cmd:"" help:"Show which nodes store an account, a post or a name."`
 	Explain    explainVerb      `cmd:"" help:"Show what each node has stored for an account, a post or a follow, and why."`
@@ -48,26 +48,26 @@ type grammar struct {
 	Forget     forgetVerb       `cmd:"" help:"Remove a node that will never come back, and restore its copies on the others."`
 	Repair     repairVerb       `cmd:"" help:"Compare a node's data with the other nodes now."`
 	Token      tokenVerb        `cmd:"" help:"Print the operator token."`
-	Apps       applicationVerbs `cmd:"" name:"applications" help:"List the keys with which applications read the change feed, or create or revoke one."`
-	User       userVerbs        `cmd:"" help:"Moderate an account, give it a role, or help with its password."`
-	Report     reportVerbs      `cmd:"" help:"List and resolve what waits for moderators, or read the audit log."`
+	Apps       applicationVerbs `cmd:"" name:"applications" help:"List, create or revoke application keys for the change feed."`
+	User       userVerbs        `cmd:"" help:"Moderate an account, set its role, or reset its password."`
+	Report     reportVerbs      `cmd:"" help:"List and resolve reports, or read the audit log."`
 	Community  communityVerbs   `cmd:"" help:"Decide who may sign up and which words are kept out, and invite people."`
-	LogIns     logInVerbs       `cmd:"" name:"logins" help:"List where an account is logged in, or end a log-in."`
-	Keys       keyVerbs         `cmd:"" help:"List the access keys of an account for the object store, or create or revoke one."`
-	Jobs       jobVerbs         `cmd:"" help:"List the queues and jobs of an account, and mend what failed."`
-	Webhooks   webhookVerbs     `cmd:"" help:"Send the public events of all accounts to a server of yours."`
+	LogIns     logInVerbs       `cmd:"" name:"logins" help:"List or revoke an account's logins."`
+	Keys       keyVerbs         `cmd:"" help:"List, create or revoke an account's S3 access keys."`
+	Jobs       jobVerbs         `cmd:"" help:"List and manage an account's queues and jobs."`
+	Webhooks   webhookVerbs     `cmd:"" help:"Send the public events of all accounts to your own server."`
 	Bench      benchVerb        `cmd:"" help:"Measure the cluster under a small load."`
-	Bulk       bulkVerb         `cmd:"" help:"Take accounts, follows, posts and likes of another system."`
+	Bulk       bulkVerb         `cmd:"" help:"Import accounts, follows, posts and likes from another system."`
 	Export     exportVerb       `cmd:"" help:"Write accounts, posts, follows and likes to files for analysis."`
 	Insights   insightsVerb     `cmd:"" help:"Count sign-ups, active accounts and posts by day, week or month."`
 	Backup     backupVerbs      `cmd:"" help:"Back up the cluster to a file."`
 	Restore    restoreVerb      `cmd:"" help:"Restore a backup into an empty cluster."`
-	Replica    replicaVerb      `cmd:"" help:"Keep what the cluster has in tables of a SQL database."`
+	Replica    replicaVerb      `cmd:"" help:"Keep a SQL database in sync with the cluster."`
 	Contexts   contextVerbs     `cmd:"" name:"context" help:"Save clusters under short names, for --context."`
 	Config     configVerbs      `cmd:"" help:"Show the settings of a node."`
 	Version    versionVerb      `cmd:"" help:"Print the version of this program and of its formats."`
 	Completion completionVerb   `cmd:"" help:"Print a completion script for your shell."`
-	Convert    convertVerb      `cmd:"" name:"convert-picture" hidden:"" help:"Convert a picture for a node."`
+	Convert    convertVerb      `cmd:"" name:"convert-picture" hidden:"" help:"Convert an image for a node."`
 }
 
 // console holds what the verbs share: the cluster to ask, and how to print.
@@ -221,24 +221,25 @@ func (c *console) asked(err error) error {
 		do := "see the node's log for more"
 		switch {
 		case strings.Contains(p.Error(), encrypted):
-			do = "name the node with https:// instead of http://"
+			do = "use https:// instead of http:// in the node's URL"
 		case p.Kind() == client.KindApart:
-			do = "name that address with --node URL, or the secret of this cluster with --secret-file FILE: to its holders the node says where it is. If it is on the loopback of the node's machine, run this there"
+			do = "pass that address with --node URL, or pass the cluster secret with --secret-file FILE to find it automatically. If it is a loopback address, " +
+				"run this command on the node's machine"
 		case p.RetryAfter > 0:
-			do = "try again in a moment, or ask another node with --node URL"
+			do = "try again in a moment, or try another node with --node URL"
 		case p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden:
-			do = "name the secret of this cluster with --secret-file FILE"
+			do = "pass this cluster's secret with --secret-file FILE"
 		case p.Status == http.StatusNotFound || p.Status == http.StatusUnprocessableEntity:
 			do = "check the name in the message; `grapevine peers` lists the nodes and their ids"
 		}
 		return &hinted{err, do}
 	}
-	do := "start a node with `grapevine node --data DIR`, or name a running one with --node URL or GRAPEVINE_NODE"
+	do := "start a node with `grapevine node --data DIR`, or specify a running one with --node URL or GRAPEVINE_NODE"
 	switch {
 	case errors.As(err, new(*tls.CertificateVerificationError)):
-		do = "name the certificates of who vouches for the node with --ca FILE, and the node as its own certificate does"
+		do = "pass the CA certificate with --ca FILE, and use the host name that is in the node's certificate"
 	case strings.Contains(err.Error(), inClear):
-		do = "the node serves in clear text: name it with http:// instead of https://"
+		do = "the node does not use TLS: use http:// instead of https://"
 	}
 	return &hinted{fmt.Errorf("no node answers at %s: %w", c.client.Base(), err), do}
 }

@@ -78,7 +78,7 @@ func (v *nodeVerb) Run(c *console) error {
 	}
 	// A fifth of what the service or container may use is left for what is not Go's heap.
 	if _, err := memlimit.Set(memlimit.WithRatio(0.8)); err != nil {
-		log.Warn("the memory limit of this service or container is not known; set GOMEMLIMIT to four fifths of it", "error", err)
+		log.Warn("could not detect the memory limit of this service or container; set GOMEMLIMIT to four fifths of it", "error", err)
 	}
 	n, err := node.New(ctx, cfg, log)
 	if errors.Is(err, node.ErrLeft) {
@@ -95,7 +95,7 @@ func (v *nodeVerb) Run(c *console) error {
 	if err := n.Run(ctx); errors.Is(err, node.ErrIdentityInUse) {
 		return fmt.Errorf("running the node: %w", err)
 	} else if err != nil {
-		return &hinted{fmt.Errorf("running the node: %w", err), remedyFor(err, "start it again; what it acknowledged is on disk")}
+		return &hinted{fmt.Errorf("running the node: %w", err), remedyFor(err, "start it again; all acknowledged writes are on disk")}
 	}
 	if n.Left() {
 		c.event(struct {
@@ -123,6 +123,7 @@ const readySoon = 5 * time.Second
 // that has another. The function quiet cancels the warning.
 func warnWhileUnready(log *slog.Logger, join []string) (quiet func() bool) {
 	return time.AfterFunc(readySoon, func() {
-		log.Warn("not serving yet. Unless it is catching up, check that a node of --join is running, can be reached over TCP and UDP and has the same secret, and that the first node of the cluster was started without --join", "join", join)
+		log.Warn("not serving yet. Unless it is catching up, check that one of the --join nodes is running, is reachable over TCP and UDP and has the same "+
+			"secret, and that the cluster's first node was started without --join", "join", join)
 	}).Stop
 }

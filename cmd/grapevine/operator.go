@@ -14,13 +14,13 @@ import (
 // operator has the flags that name the operator token or its source. It is embedded by
 // verbs that need or accept the token.
 type operator struct {
-	Token      string `placeholder:"TOKEN" help:"The operator token, as printed by grapevine token. Other users of this machine can see flags: prefer the variable."`
+	Token      string `placeholder:"TOKEN" help:"The operator token, as printed by grapevine token. Prefer the environment variable, because other users of this machine can see flags."`
 	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret, from which the token is derived."`
 	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, which contains the secret."`
 }
 
 // noSecret is the advice if the secret is not found.
-const noSecret = "name the file of the cluster's secret with --secret-file; a data directory holds it only if its node started the cluster, or if it was copied there"
+const noSecret = "pass the cluster secret with --secret-file; a data directory contains it only if its node started the cluster, or if you copied it there"
 
 // within returns a console that sends the operator token if one is named, and reports
 // whether it does. It is for verbs that show more to the operator. If only the context
@@ -58,7 +58,7 @@ func (o operator) client(c *console) (*client.Client, error) {
 			o.SecretFile = c.secret
 		}
 		if o.SecretFile == "" && o.Data == "" {
-			return nil, usage{errors.New("this needs the operator token: name the secret with --secret-file FILE or a node's directory with --data DIR, or set GRAPEVINE_TOKEN")}
+			return nil, usage{errors.New("this needs the operator token: pass the secret with --secret-file FILE or a node's directory with --data DIR, or set GRAPEVINE_TOKEN")}
 		}
 		secret, err := config.Config{Data: o.Data, SecretFile: o.SecretFile}.FindSecret()
 		if errors.Is(err, os.ErrPermission) {
@@ -76,8 +76,8 @@ type tokenVerb struct {
 	Data       string `placeholder:"DIR" help:"Data directory with the secret in it."`
 	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret. (DIR/secret)"`
 
-	Application string `placeholder:"NAME" help:"Print a key for this application instead, which opens only the change feed."`
-	PublicOnly  bool   `help:"The key opens only what a visitor without a token may see."`
+	Application string `placeholder:"NAME" help:"Print a key for this application instead, which gives access only to the change feed."`
+	PublicOnly  bool   `help:"Give access only to public data."`
 	Days        int    `default:"365" help:"How long the key is valid. (${default})"`
 }
 
@@ -90,8 +90,8 @@ API and the console.
   curl -X POST -H "Authorization: Bearer $(grapevine token --secret-file secret)" \
       http://127.0.0.1:7400/v1/cluster/repair
 
-A program that follows what happens needs no such power. Give it a key of its own, which only reads. It
-is made without asking a node: grapevine applications lists it from its first use, and revokes it.
+For a program that only reads the change feed, create an application key instead. This works
+offline; grapevine applications lists the key after its first use, and can revoke it.
 
   grapevine token --application warehouse --secret-file secret
   grapevine token --application website --public-only --days 30 --secret-file secret`
@@ -99,7 +99,7 @@ is made without asking a node: grapevine applications lists it from its first us
 
 func (v *tokenVerb) Run(c *console) error {
 	if v.Data == "" && v.SecretFile == "" {
-		return usage{fmt.Errorf("name the secret with --secret-file FILE, or a node's directory with --data DIR")}
+		return usage{fmt.Errorf("pass the secret with --secret-file FILE, or a node's directory with --data DIR")}
 	}
 	secret, err := config.Config{Data: v.Data, SecretFile: v.SecretFile}.FindSecret()
 	if err != nil {
@@ -117,7 +117,7 @@ func (v *tokenVerb) Run(c *console) error {
 // key returns a key for an application.
 func (v *tokenVerb) key(secret config.Secret) (string, error) {
 	if v.Days < 1 {
-		return "", errors.New("its key must be valid for a day at least")
+		return "", errors.New("its key must be valid for at least a day")
 	}
 	return changes.NewKeys(secret.Key(changes.KeyPurpose)).Encode(changes.Key{
 		Application: v.Application, Public: v.PublicOnly, Issued: time.Now(), Until: time.Now().AddDate(0, 0, v.Days),
@@ -130,8 +130,8 @@ type repairVerb struct {
 
 // Help implements kong.HelpProvider.
 func (repairVerb) Help() string {
-	return `Nodes compare their data all the time and copy what differs, so you rarely need this. It makes one node
-do so with all others at once.
+	return `Nodes continuously compare their data and copy what differs, so you rarely need this. It makes one
+node sync with all others immediately.
 
   grapevine repair --data /var/lib/grapevine`
 }

@@ -13,13 +13,13 @@ var remedies = []struct {
 }{
 	{syscall.ENFILE, "the system is out of file descriptors: raise its limit (sysctl fs.file-max)"}, // contains the text of EMFILE
 	{syscall.EMFILE, "the process is out of file descriptors: raise the limit of open files (ulimit -n, or LimitNOFILE in systemd)"},
-	{syscall.EFBIG, "the file size limit is too low: lift it (ulimit -f unlimited, or LimitFSIZE in systemd)"},
-	{syscall.EROFS, "the disk is mounted read-only: find out why (dmesg), mount it for writing"},
-	{syscall.EACCES, "this user lacks a permission: change the owner or mode of the path that is named"},
-	{syscall.EPERM, "this user lacks a permission: check the owner and attributes (lsattr) of the path that is named"},
+	{syscall.EFBIG, "the file size limit is too low: raise it (ulimit -f unlimited, or LimitFSIZE in systemd)"},
+	{syscall.EROFS, "the disk is mounted read-only: find out why (dmesg), remount it read-write"},
+	{syscall.EACCES, "permission denied: change the owner or mode of that path"},
+	{syscall.EPERM, "permission denied: check the owner and attributes (lsattr) of that path"},
 	{syscall.ENOSPC, "the disk is full: free space or inodes on it (df, df -i)"},
 	{syscall.EDQUOT, "the disk quota is used up: raise it or free space"},
-	{syscall.ENOMEM, "memory or address space is short: raise its limit (ulimit -v, sysctl vm.max_map_count)"},
+	{syscall.ENOMEM, "out of memory or address space: raise its limit (ulimit -v, sysctl vm.max_map_count)"},
 	{syscall.EIO, "the disk failed a read or a write: keep the data directory, check the disk (dmesg, smartctl)"},
 }
 

@@ -16,25 +16,24 @@ type replicaVerb struct {
 	operator `embed:""`
 
 	To     string `required:"" placeholder:"DATABASE" help:"sqlite:FILE, or postgres://USER@HOST/DATABASE."`
-	Once   bool   `help:"Exit when the tables have everything that the cluster has."`
-	Direct bool   `help:"Also keep direct posts, which only a few people may read."`
+	Once   bool   `help:"Exit once the tables are up to date."`
+	Direct bool   `help:"Also copy direct posts, which are private."`
 }
 
 // Help implements kong.HelpProvider.
 func (replicaVerb) Help() string {
-	return `Keeps tables of accounts, posts, follows, likes and more in a SQL database, for questions and
-programs that speak SQL. It creates them, and follows the cluster until you press Ctrl-C. Start it again,
-with any node, and it goes on where it was.
+	return `Creates tables of accounts, posts, follows, likes and more in a SQL database, and keeps them up to
+date until you press Ctrl-C. When restarted, against any node, it resumes where it stopped.
 
   grapevine replica --to sqlite:grapevine.db --data /var/lib/grapevine
   grapevine replica --to postgres://me@localhost/grapevine --secret-file secret
   sqlite3 grapevine.db 'SELECT tag, count(*) AS n FROM post_tags GROUP BY tag ORDER BY n DESC LIMIT 10'
 
-The tables can be read meanwhile. Do not write to them: what you add may be removed, and the cluster
-never learns of it. Passwords, tokens and keys are not in them. grapevine_replica.behind is 0 when the
-tables have everything; updated_at is the time of the last look, at most 15 s ago while this runs.
+You can read the tables while it runs. Do not write to them: your changes may be overwritten and never
+reach the cluster. Passwords, tokens and keys are not copied. grapevine_replica.behind is 0 when the
+tables are up to date; updated_at is the time of the last check, at most 15 s ago while this runs.
 
-Name the password of PostgreSQL in PGPASSWORD or ~/.pgpass: other users of this machine can see flags.`
+Put the PostgreSQL password in PGPASSWORD or ~/.pgpass: other users of this machine can see flags.`
 }
 
 func (v *replicaVerb) Run(c *console) error {
@@ -83,7 +82,7 @@ func (v *replicaVerb) Run(c *console) error {
 		}
 		from := nodes[0].Base()
 		nodes = append(nodes[1:], nodes[0])
-		fmt.Fprintf(c.err, "%s tells no more (%v); going on with %s.\n", from, err, nodes[0].Base())
+		fmt.Fprintf(c.err, "Lost the feed from %s (%v); continuing with %s.\n", from, err, nodes[0].Base())
 		if !pause(c.ctx, wait) {
 			return nil
 		}
@@ -147,7 +146,7 @@ func (p *progressOfReplica) say(now sqlreplica.Progress) {
 	}
 	state := "up to date"
 	if now.Behind > 0 {
-		state = fmt.Sprintf("%.0f rows a second, about %d behind", rate, now.Behind)
+		state = fmt.Sprintf("%.0f rows per second, about %d behind", rate, now.Behind)
 	}
 	fmt.Fprintf(p.c.out, "%s, %s\n", count(now.Changes, "change"), state)
 }

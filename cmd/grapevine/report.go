@@ -13,10 +13,10 @@ import (
 
 // reportVerbs work through what waits for moderators.
 type reportVerbs struct {
-	List    reportsVerb `cmd:"" default:"withargs" help:"List reports, appeals, and the posts and sign-ups that wait, newest first."`
-	Resolve resolveVerb `cmd:"" help:"Act on what a report is about."`
+	List    reportsVerb `cmd:"" default:"withargs" help:"List reports, appeals, held posts and pending sign-ups, newest first."`
+	Resolve resolveVerb `cmd:"" help:"Resolve a report with an action."`
 	Post    postVerb    `cmd:"" help:"Act on a post, whether or not it was reported."`
-	Log     logVerb     `cmd:"" help:"List what moderators have done, newest first."`
+	Log     logVerb     `cmd:"" help:"List the audit log, newest first."`
 }
 
 // newest returns the first items of a list, and says so if partitions did not answer.
@@ -52,12 +52,12 @@ func excerpt(s string) string {
 type reportsVerb struct {
 	staff `embed:""`
 	State string `default:"open" enum:"open,resolved" help:"List those in this state: ${enum}. (${default})"`
-	Limit int    `default:"100" help:"List at most so many. (${default})"`
+	Limit int    `default:"100" help:"Maximum number of jobs to list. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (reportsVerb) Help() string {
-	return `With -o json, texts are whole.
+	return `Use -o json to see the full text.
 
   grapevine report --secret-file secret`
 }
@@ -87,7 +87,7 @@ type resolveVerb struct {
 
 // Help implements kong.HelpProvider.
 func (resolveVerb) Help() string {
-	return `remove and mark_sensitive are for its post; silence, suspend, restore and delete for its account.
+	return `remove and mark_sensitive apply to the reported post; silence, suspend, restore and delete to the account.
 
   grapevine report resolve 01JCQ0M3E7ZK6V8B2N5Y4T9XWD remove --reason "spam" --secret-file secret`
 }
@@ -98,14 +98,14 @@ func (v *resolveVerb) Run(c *console) error {
 
 type postVerb struct {
 	staff    `embed:""`
-	ID       string     `arg:"" help:"The id of the post."`
+	ID       string     `arg:"" help:"The ID of the post."`
 	Action   social.Act `arg:"" enum:"remove,mark_sensitive,restore" help:"One of ${enum}."`
 	reasoned `embed:""`
 }
 
 // Help implements kong.HelpProvider.
 func (postVerb) Help() string {
-	return `restore takes back the mark. A post that was removed is gone for good.
+	return `restore undoes mark_sensitive. A removed post cannot be restored.
 
   grapevine report post 01JCQ0M3E7ZK6V8B2N5Y4T9XWD remove --reason "spam" --secret-file secret`
 }
@@ -116,12 +116,12 @@ func (v *postVerb) Run(c *console) error {
 
 type logVerb struct {
 	staff `embed:""`
-	Limit int `default:"100" help:"List at most so many. (${default})"`
+	Limit int `default:"100" help:"Maximum number of jobs to list. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
 func (logVerb) Help() string {
-	return `Names are those that the accounts had at the time.
+	return `Usernames are shown as they were at the time of the action.
 
   grapevine report log --secret-file secret`
 }

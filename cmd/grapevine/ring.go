@@ -23,7 +23,7 @@ type ringVerb struct {
 // Help implements kong.HelpProvider.
 func (ringVerb) Help() string {
 	return `OWNED is the number of partitions of which a node keeps a copy; PRIMARY is the number for which it is
-the first owner. EPOCH goes up with each change to the node's place in the ring.
+the first owner. EPOCH increases with each change to the node's ring entry.
 
   grapevine ring
   grapevine ring show --watch
@@ -52,7 +52,7 @@ func showRing(c *console) error {
 type planVerb struct {
 	operator `embed:""`
 
-	Add    []string `placeholder:"WEIGHT[:ZONE]" help:"Add a node of this weight; 100 is the default of a node."`
+	Add    []string `placeholder:"WEIGHT[:ZONE]" help:"Add a node with this weight; the default weight is 100."`
 	Remove []string `placeholder:"NODE" help:"Remove this node, given by its name, id or short id."`
 	// GRAPEVINE_WEIGHT and GRAPEVINE_ZONE are settings of the node beside which this runs.
 	Weight []string `env:"-" placeholder:"NODE=W" help:"Change the weight of a node."`
@@ -152,7 +152,7 @@ type partitionsVerb struct {
 
 // Help implements kong.HelpProvider.
 func (partitionsVerb) Help() string {
-	return `HERE says what the node you ask has of a partition:
+	return `HERE shows what the queried node holds of each partition:
 
   yes     a full copy, as one of the owners
   moved   a copy to be deleted once the new owners have theirs
@@ -227,12 +227,12 @@ func (c *console) allCalled(ids []string) string {
 type locateVerb struct {
 	operator `embed:""`
 
-	Key string `arg:"" help:"An id, an @name or any other key."`
+	Key string `arg:"" help:"An ID, an @name or any other key."`
 }
 
 // Help implements kong.HelpProvider.
 func (locateVerb) Help() string {
-	return `The place follows from the id or name alone, so the answer does not say whether it exists. To see what
+	return `The location is computed from the id or name, so the output does not say whether it exists. To see what
 is stored, use grapevine explain.
 
   grapevine locate @ada

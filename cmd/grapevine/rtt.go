@@ -181,9 +181,9 @@ func (r rttReport) print(c *console) {
 	for _, l := range r.Missing {
 		what := fmt.Sprintf("node %s gets no answer from %s: %s", c.called(l.From), c.called(l.To), l.Error)
 		if slices.Contains(r.OneWay, l) {
-			what += "; the other way works"
+			what += "; the reverse direction works"
 		}
-		fmt.Fprintf(c.out, "\n- %s\n  To do: let TCP through from %s to the --p2p address of %s\n", what, c.called(l.From), c.called(l.To))
+		fmt.Fprintf(c.out, "\n- %s\n  To do: allow TCP from %s to the --p2p address of %s\n", what, c.called(l.From), c.called(l.To))
 	}
 }
 

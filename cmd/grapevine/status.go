@@ -18,7 +18,7 @@ type statusVerb struct {
 
 // Help implements kong.HelpProvider.
 func (statusVerb) Help() string {
-	return `Exit code 0 means that all is well.
+	return `Exit code 0 means that the cluster is healthy.
 
   grapevine status --node http://10.0.0.7:7400
   grapevine status --watch
@@ -27,11 +27,11 @@ func (statusVerb) Help() string {
 The columns:
 
   OWNED       partitions that the node should have a copy of
-  CAUGHT UP   those of them that are complete and up to date
-  TAKING      partitions that it is still copying, to own them
+  CAUGHT UP   owned partitions that are complete and up to date
+  TAKING      partitions that it is still copying and will then own
   LOG         writes that it keeps until all owners have them
-  MARKS       the same for deletions
-  REQ/S       requests per second, like the next three over the last 5 s
+  MARKS       tombstones that it keeps until all owners have them
+  REQ/S       requests per second; this and the next three cover the last 5 s
   MS          mean time of a request
   QUEUE MS    time that a write waits for its turn
   HEAD-ROOM   spare capacity of the scarcest resource: CPU, requests or disk`
@@ -143,9 +143,9 @@ func (r statusReport) print(c *console) {
 		nodes += " and " + count(edge, "edge node")
 	}
 	fmt.Fprintf(c.out, "cluster %s: %s, %s, %s of each row\n", orDash(r.Cluster), nodes, count(r.Partitions, "partition"), count(r.Copies, "copy"))
-	verdict := c.paint(green, "All is well.")
+	verdict := c.paint(green, "Healthy.")
 	if !r.Well {
-		verdict = c.paint(red, "Not well: "+count(len(r.Problems), "problem")+".")
+		verdict = c.paint(red, "Unhealthy: "+count(len(r.Problems), "problem")+".")
 	}
 	fmt.Fprintf(c.out, "%s\n\n", verdict)
 	t := head("node", "health", "alive", "ring", "zone", "owned", "caught up", "taking", "rows", "log", "marks", "req/s", "ms", "queue ms", "head-room", "up", "http")
@@ -163,7 +163,7 @@ func (r statusReport) print(c *console) {
 		fmt.Fprintf(c.out, "  To do: %s\n", p.Do)
 	}
 	if len(r.UnderWay) > 0 {
-		fmt.Fprintf(c.out, "\nUnder way:\n")
+		fmt.Fprintf(c.out, "\nIn progress:\n")
 	}
 	for _, text := range r.UnderWay {
 		fmt.Fprintf(c.out, "- %s\n", text)

@@ -25,12 +25,12 @@ func (topVerb) Help() string {
   grapevine top --secret-file secret
   grapevine top --once -o json | jq '.nodes[] | {id, requests_per_s, p99_ms}'
 
-The columns that need a word:
+Columns:
 
   FANOUT, SEARCH   changes not yet in timelines, and not yet in the search index
   UNACKED          bytes that some owner of the data has not confirmed
 
-The partitions and keys that are written most are shown only with the operator token.`
+Hot partitions and keys are shown only with the operator token.`
 }
 
 func (v *topVerb) Run(c *console) error {
@@ -103,7 +103,7 @@ func compare(before, now []answer[client.Load]) topReport {
 			r.Nodes = append(r.Nodes, topNode{ID: a.member.ID, Name: a.member.Name, Error: a.err.Error()})
 			continue
 		case i < 0 || before[i].said.UptimeSeconds > a.said.UptimeSeconds:
-			r.Nodes = append(r.Nodes, topNode{ID: a.member.ID, Name: a.member.Name, Error: "no rates yet: it has answered once"})
+			r.Nodes = append(r.Nodes, topNode{ID: a.member.ID, Name: a.member.Name, Error: "no rates yet: waiting for a second sample"})
 			continue
 		}
 		n := topNode{ID: a.member.ID, Name: a.member.Name, Rates: client.RatesOf(before[i].said, a.said)}

@@ -34,9 +34,9 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	case p == nil || p.Status >= http.StatusTooManyRequests:
 		return c.asked(err)
 	case p.Status == http.StatusUnauthorized, p.Status == http.StatusForbidden:
-		return &hinted{err, "set GRAPEVINE_ACCOUNT_TOKEN to the token of an account that may; or unset it, and name this cluster's secret with --secret-file"}
+		return &hinted{err, "set GRAPEVINE_ACCOUNT_TOKEN to the token of an account with the required role; or unset it, and pass this cluster's secret with --secret-file"}
 	}
-	return &hinted{err, "check the names and ids: `grapevine --help` names the commands that list them"}
+	return &hinted{err, "check the names and ids: `grapevine --help` shows the commands that list them"}
 }
 
 // moderate performs an action.
@@ -55,15 +55,15 @@ func (s staff) moderate(c *console, n social.NewAction) error {
 
 // userVerbs act on one account.
 type userVerbs struct {
-	Show    showUserVerb `cmd:"" help:"Show the role and the standing of an account."`
+	Show    showUserVerb `cmd:"" help:"Show an account's role and standing."`
 	Role    roleVerb     `cmd:"" help:"Make an account an admin, a moderator or a member."`
-	Reset   resetVerb    `cmd:"" help:"Print a code with which its owner sets a new password."`
-	Warn    actVerb      `cmd:"" help:"Write to its owner."`
-	Silence actVerb      `cmd:"" help:"Let only its followers see what it does."`
-	Suspend actVerb      `cmd:"" help:"End its log-ins, and hide all that it has."`
-	Restore actVerb      `cmd:"" help:"Take back silence and suspend."`
+	Reset   resetVerb    `cmd:"" help:"Print a password reset code."`
+	Warn    actVerb      `cmd:"" help:"Send it a warning."`
+	Silence actVerb      `cmd:"" help:"Show its activity only to its followers."`
+	Suspend actVerb      `cmd:"" help:"Log it out and hide all its content."`
+	Restore actVerb      `cmd:"" help:"Undo a silence or suspension."`
 	Approve actVerb      `cmd:"" help:"Approve its sign-up."`
-	Delete  actVerb      `cmd:"" help:"Delete it for good."`
+	Delete  actVerb      `cmd:"" help:"Delete it permanently."`
 }
 
 // subject has the argument that names an account.
@@ -99,7 +99,7 @@ type showUserVerb struct {
 
 // Help implements kong.HelpProvider.
 func (showUserVerb) Help() string {
-	return `It also finds accounts that are suspended, or wait for approval.
+	return `It also finds accounts that are suspended or awaiting approval.
 
   grapevine user show @ada --secret-file secret`
 }
@@ -126,12 +126,12 @@ func (v *roleVerb) Run(c *console) error {
 
 type resetVerb struct {
 	subject   `embed:""`
-	TwoFactor bool `help:"Using the code also turns two-factor log-in off."`
+	TwoFactor bool `help:"Using the code also turns off two-factor authentication."`
 }
 
 // Help implements kong.HelpProvider.
 func (resetVerb) Help() string {
-	return `Make sure that you talk to the owner: whoever has the code has the account.
+	return `Verify the user's identity first: anyone who has the code can take over the account.
 
   grapevine user reset @ada --secret-file secret`
 }
@@ -143,7 +143,7 @@ func (v *resetVerb) Run(c *console) error {
 			return err
 		}
 		if !c.json {
-			fmt.Fprintf(c.err, "Good once, until %s, under \"Lost your password?\" in the console:\n", minute(code.ExpiresAt))
+			fmt.Fprintf(c.err, "Enter this code on the console's password reset page. It works once, until %s:\n", minute(code.ExpiresAt))
 		}
 		return c.say(code, code.Code)
 	})
@@ -151,7 +151,7 @@ func (v *resetVerb) Run(c *console) error {
 
 // reasoned has the flag that says why a moderator acts.
 type reasoned struct {
-	Reason string `placeholder:"TEXT" help:"Why. The owner reads it. Only restore, approve and dismiss need none."`
+	Reason string `placeholder:"TEXT" help:"The reason, which is shown to the user. Optional only for restore, approve and dismiss."`
 }
 
 // actVerb does what it is called.
@@ -162,7 +162,7 @@ type actVerb struct {
 
 // Help implements kong.HelpProvider.
 func (actVerb) Help() string {
-	return `The owner is told what was done and why. The audit log names the account of GRAPEVINE_ACCOUNT_TOKEN or,
+	return `The user is told what was done and why. The audit log records the account of GRAPEVINE_ACCOUNT_TOKEN or,
 without one, the operator.
 
   grapevine user suspend @ada --reason "spam" --secret-file secret

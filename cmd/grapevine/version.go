@@ -22,9 +22,9 @@ version of each.
 
 The formats:
 
-  data    of data directories; this program also opens those with a lower number
-  wire    of the messages between nodes
-  rules   of what follows from a request, such as timelines and notifications`
+  data    the data directory format; this version also opens lower numbers
+  wire    the format of messages between nodes
+  rules   the rules that derive data such as timelines and notifications`
 }
 
 // versionReport is the output of version.

@@ -173,15 +173,15 @@ func TestTheDoctorNamesWhatIsWrongWithARunningCluster(t *testing.T) {
 		},
 		"a disk is nearly full": {
 			born: [3]illness{1: {free: 1 << 30}},
-			want: []string{"disks: space: node node-b has 1.0 GiB of disk left"},
+			want: []string{"disks: space: node node-b has 1.0 GiB of disk space left"},
 		},
 		"a link is cut": {
 			harm: func(w *ward) { w.net.Cut("node-a", "node-b") },
-			want: []string{"status: nodes node-a and node-b do not reach one another"},
+			want: []string{"status: nodes node-a and node-b cannot reach each other"},
 		},
 		"nothing comes through one way": {
 			harm: func(w *ward) { w.net.CutOneWay("node-b", "node-c") },
-			want: []string{"status: nodes node-b and node-c do not reach one another"}, // no answer comes back either
+			want: []string{"status: nodes node-b and node-c cannot reach each other"}, // no answer comes back either
 		},
 		"a node is cut off from the others": {
 			harm: func(w *ward) { w.net.Partition([]p2p.NodeID{"node-a", "node-b"}, []p2p.NodeID{"node-c"}) },

@@ -43,13 +43,13 @@ type webhookAddVerb struct {
 
 // Help implements kong.HelpProvider.
 func (webhookAddVerb) Help() string {
-	return `Events are post, post.updated and post.deleted of all public posts; the kinds of notification of all
-accounts, as far as everybody may know of them (mention, reply, like, repost, follow, friend_accept, or * for
-all); and message:CHANNEL. Each names in "user" the account that is notified.
+	return `Events are post, post.updated and post.deleted for all public posts; the public notification kinds of all
+accounts (mention, reply, like, repost, follow, friend_accept, or * for
+all); and message:CHANNEL. The "user" field is the account that is notified.
 
   grapevine webhooks add https://example.com/hook --events post,like --secret-file secret
 
-The secret that is printed signs the events, as standardwebhooks.com specifies. It is not shown again.`
+The printed secret signs the events, as specified by standardwebhooks.com. It is not shown again.`
 }
 
 func (v *webhookAddVerb) Run(c *console) error {
@@ -68,7 +68,7 @@ func (v *webhookAddVerb) Run(c *console) error {
 
 type webhookRemoveVerb struct {
 	operator `embed:""`
-	ID       string `arg:"" help:"The id, as webhooks list shows it."`
+	ID       string `arg:"" help:"The id, from grapevine webhooks list."`
 }
 
 func (v *webhookRemoveVerb) Run(c *console) error {
@@ -79,5 +79,5 @@ func (v *webhookRemoveVerb) Run(c *console) error {
 	if err := asked.DeleteWebhook(c.ctx, v.ID); err != nil {
 		return c.asked(err)
 	}
-	return c.say(map[string]string{"removed": v.ID}, "removed; nothing more is sent there")
+	return c.say(map[string]string{"removed": v.ID}, "webhook removed")
 }

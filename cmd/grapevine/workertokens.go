@@ -42,12 +42,12 @@ func (v *listWorkerTokensVerb) Run(c *console) error {
 
 type createWorkerTokenVerb struct {
 	inQueue     `embed:""`
-	Description string `placeholder:"TEXT" help:"Tells you later who has the token."`
+	Description string `placeholder:"TEXT" help:"A label for the token."`
 }
 
 // Help implements kong.HelpProvider.
 func (createWorkerTokenVerb) Help() string {
-	return `Prints the token. It leases the jobs of the queue and ends them, until it is revoked or the queue deleted.
+	return `Prints the token. It can lease and finish the queue's jobs until it is revoked or the queue is deleted.
 
   grapevine jobs tokens create thumbnails --description "render farm"`
 }
@@ -71,7 +71,7 @@ type revokeWorkerTokenVerb struct {
 
 // Help implements kong.HelpProvider.
 func (revokeWorkerTokenVerb) Help() string {
-	return `Jobs that its workers have return to the queue when their leases run out.
+	return `Jobs leased with it return to the queue when their leases expire.
 
   grapevine jobs tokens revoke thumbnails 01JCQ0M3E7ZK6V8B2N5Y4T9XWD`
 }
@@ -88,5 +88,5 @@ func (v *revokeWorkerTokenVerb) Run(c *console) error {
 	if err != nil {
 		return askedOf(c, err)
 	}
-	return c.say(map[string]string{"revoked": v.ID}, "the token is revoked")
+	return c.say(map[string]string{"revoked": v.ID}, "token revoked")
 }

@@ -85,10 +85,10 @@ func (c *Client) restore(ctx context.Context, block []byte, resume bool, only st
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
 	if err != nil {
-		return Restored{}, fmt.Errorf("client: reading reply of POST %s: %w", path, err)
+		return Restored{}, fmt.Errorf("client: reading response to POST %s: %w", path, err)
 	}
 	if err := json.Unmarshal(body, &out); err != nil {
-		return Restored{}, fmt.Errorf("client: reply of POST %s: %w", path, err)
+		return Restored{}, fmt.Errorf("client: response to POST %s: %w", path, err)
 	}
 	return out, nil
 }
@@ -118,7 +118,7 @@ func (c *Client) open(ctx context.Context, method, path string, body []byte) (*h
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
 	if err != nil {
-		return nil, fmt.Errorf("client: reading reply of %s %s: %w", method, path, err)
+		return nil, fmt.Errorf("client: reading response to %s %s: %w", method, path, err)
 	}
 	return nil, parseProblem(resp, text)
 }

@@ -57,9 +57,9 @@ func (c *Client) BulkWith(ctx context.Context, file io.Reader, o BulkOptions, te
 		}
 		switch {
 		case errors.Is(err, io.EOF):
-			return done, errors.New("client: the reply ended early; send the file again")
+			return done, errors.New("client: the response was truncated; send the file again")
 		case err != nil:
-			return done, fmt.Errorf("client: reply of POST /v1/bulk: %w", err)
+			return done, fmt.Errorf("client: response to POST /v1/bulk: %w", err)
 		case l.Last != nil:
 			return done, json.Unmarshal(raw, &done)
 		}

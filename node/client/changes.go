@@ -30,7 +30,7 @@ type Following struct {
 
 // Acknowledged is the body of POST /v1/changes/groups/{name}.
 type Acknowledged struct {
-	Cursor string `json:"cursor" doc:"The last cursor up to which everything has been dealt with."`
+	Cursor string `json:"cursor" doc:"The cursor of the last change that you have processed."`
 }
 
 // Acknowledge notes that a group of readers has dealt with all changes up to a cursor. Those who
@@ -66,7 +66,7 @@ func (c *Client) Changes(ctx context.Context, f Following, take func(Change) err
 	for lines.Scan() {
 		var line Change
 		if err := json.Unmarshal(lines.Bytes(), &line); err != nil {
-			return fmt.Errorf("client: a line of the change feed: %w", err)
+			return fmt.Errorf("client: decoding a change: %w", err)
 		}
 		if err := take(line); err != nil {
 			return err

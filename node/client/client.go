@@ -153,7 +153,7 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 	c.note(ctx, resp)
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
 	if err != nil {
-		return fmt.Errorf("client: reading reply of %s %s: %w", method, path, err)
+		return fmt.Errorf("client: reading response to %s %s: %w", method, path, err)
 	}
 	if resp.StatusCode >= 400 {
 		return parseProblem(resp, body)
@@ -162,7 +162,7 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 		return nil
 	}
 	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("client: reply of %s %s: %w", method, path, err)
+		return fmt.Errorf("client: response to %s %s: %w", method, path, err)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func (c *Client) ExportPartition(ctx context.Context, partition int, since time.
 			return err
 		}
 	}
-	return errors.Join(errors.New("client: an export ended early"), lines.Err())
+	return errors.Join(errors.New("client: the export was truncated"), lines.Err())
 }
 
 // exporters is how many partitions EachPartition works on at once for each node.
@@ -82,7 +82,7 @@ func (c *Client) EachPartition(ctx context.Context, wanted func(partition int) b
 			continue
 		}
 		group.Go(func() error {
-			failed := fmt.Errorf("no node that has partition %d answers", p.ID)
+			failed := fmt.Errorf("no owner of partition %d is reachable", p.ID)
 			owners := slices.DeleteFunc(slices.Clone(p.Owners), func(id string) bool { return nodes[id] == nil })
 			for i := range owners {
 				err := do(ctx, nodes[owners[(i+p.ID)%len(owners)]], p.ID)

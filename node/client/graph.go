@@ -9,7 +9,7 @@ import (
 
 // NewFriend is the body of POST /v1/users/{user}/friends.
 type NewFriend struct {
-	Friend string `json:"friend" minLength:"1" maxLength:"64" doc:"A user id or @name."`
+	Friend string `json:"friend" minLength:"1" maxLength:"64" doc:"A user ID or @name."`
 }
 
 // Befriended is the reply of POST /v1/users/{user}/friends.
@@ -151,7 +151,7 @@ func (c *Client) RemoveFollower(ctx context.Context, other string) error {
 
 // MutedWords is the body and the reply of /v1/users/{user}/muted-words.
 type MutedWords struct {
-	Words []string `json:"words" maxItems:"100" nullable:"false" doc:"Words, phrases, #hashtags or addresses, of up to 100 characters. Case and accents do not count."`
+	Words []string `json:"words" maxItems:"100" nullable:"false" doc:"Words, phrases, #hashtags or URLs, each up to 100 characters. Case and accents are ignored."`
 }
 
 // MutedWords returns the words that the client's account mutes.

@@ -10,17 +10,17 @@ import (
 // Health is a node's report on itself and on what it sees of the cluster.
 type Health struct {
 	Status        string            `json:"status" enum:"ok,degraded,failing"`
-	Node          string            `json:"node" doc:"The id of the answering node."`
-	Name          string            `json:"name,omitempty" doc:"What people call it, as in the list of members."`
+	Node          string            `json:"node" doc:"The ID of the answering node."`
+	Name          string            `json:"name,omitempty" doc:"The node's name, as in the list of members."`
 	Version       string            `json:"version"`
 	Formats       Formats           `json:"formats" doc:"The formats of the node's build. All 0 for builds that predate these numbers."`
 	StartedAt     time.Time         `json:"started_at"`
 	UptimeSeconds float64           `json:"uptime_s"`
 	RingState     string            `json:"ring_state" doc:"joining, active, leaving or gone; empty when it is not in the ring."`
 	Readiness     Readiness         `json:"readiness"`
-	Problems      []HealthProblem   `json:"problems" nullable:"false" doc:"Empty when all is well."`
+	Problems      []HealthProblem   `json:"problems" nullable:"false" doc:"Empty if the node is healthy."`
 	Partitions    PartitionCounts   `json:"partitions"`
-	Transfers     []Transfer        `json:"transfers" nullable:"false" doc:"Partition copies on their way to this node."`
+	Transfers     []Transfer        `json:"transfers" nullable:"false" doc:"Partitions being transferred to this node."`
 	Kept          Kept              `json:"kept"`
 	Stability     Stability         `json:"stability"`
 	Engine        store.EngineStats `json:"engine"`
@@ -32,7 +32,7 @@ type Health struct {
 type Formats struct {
 	Data  int `json:"data" doc:"Version of the data directory. A build opens directories of its own version and older ones."`
 	Wire  int `json:"wire" doc:"The highest version of any message between nodes."`
-	Rules int `json:"rules" doc:"Version of the rules that derive notifications, home entries and other consequences."`
+	Rules int `json:"rules" doc:"Version of the rules that derive notifications, timeline entries and other rows."`
 }
 
 // The values of Health.Status.
@@ -63,7 +63,7 @@ type HeadRoom struct {
 // Readiness reports whether a node serves, and whether the next one can be restarted.
 type Readiness struct {
 	Ready  bool   `json:"ready" doc:"Whether the node serves requests."`
-	Reason string `json:"reason,omitempty" doc:"Why it does not."`
+	Reason string `json:"reason,omitempty" doc:"Why it is not ready."`
 	// SafeToRestartNext is what a rolling restart waits for.
 	SafeToRestartNext bool     `json:"safe_to_restart_next" doc:"Every owner of everything this node stores is up and caught up, so one of them can be restarted."`
 	WhyNot            []string `json:"why_not" nullable:"false" doc:"Why it is not safe."`
@@ -82,7 +82,7 @@ type PartitionCounts struct {
 	CaughtUp        int `json:"caught_up" doc:"Owned partitions that are caught up."`
 	UnderReplicated int `json:"under_replicated" doc:"Owned partitions that have an owner that is down."`
 	Coming          int `json:"coming" doc:"Partitions that the node will own once it has copied them and pending joins and leaves are complete."`
-	ComingCaughtUp  int `json:"coming_caught_up" doc:"Coming partitions that are fully copied."`
+	ComingCaughtUp  int `json:"coming_caught_up" doc:"Future partitions that are fully copied."`
 }
 
 // Transfer is a copy of a partition on its way to the answering node.
@@ -99,7 +99,7 @@ type Transfer struct {
 type Kept struct {
 	Hints      int   `json:"hints" doc:"Partitions for which it holds hints, because no owner could be reached."`
 	HintBytes  int64 `json:"hint_bytes"`
-	Moved      int   `json:"moved" doc:"Partitions that have moved away, kept until their new owners have proved that they hold them."`
+	Moved      int   `json:"moved" doc:"Partitions that have moved to other nodes, kept until the new owners confirm their copies."`
 	MovedBytes int64 `json:"moved_bytes" doc:"Size of their rows in bytes."`
 }
 
@@ -107,7 +107,7 @@ type Kept struct {
 // confirmed the writes.
 type Stability struct {
 	LogEntries int64      `json:"log_entries" doc:"Writes kept in the log because an owner may still need them."`
-	Marks      int64      `json:"marks" doc:"Delete markers that some owner may still need."`
+	Marks      int64      `json:"marks" doc:"Tombstones that some owner may still need."`
 	WaitsFor   []WaitsFor `json:"waits_for" nullable:"false" doc:"Members that have not confirmed all writes. Live members usually do so within seconds."`
 }
 
@@ -115,7 +115,7 @@ type Stability struct {
 type WaitsFor struct {
 	Node       string `json:"node"`
 	Alive      bool   `json:"alive"`
-	Partitions int    `json:"partitions" doc:"The number of partitions concerned."`
+	Partitions int    `json:"partitions" doc:"The number of partitions affected."`
 }
 
 // Health returns the node's report on itself.

@@ -11,7 +11,7 @@ import (
 // Insights has figures of the whole community.
 type Insights struct {
 	social.Insights
-	Coverage store.Coverage `json:"coverage" doc:"Of how many partitions the figures are."`
+	Coverage store.Coverage `json:"coverage" doc:"How many partitions the figures cover."`
 }
 
 // Insights counts sign-ups, active accounts, posts and follows by day, week or month. While nodes

@@ -9,7 +9,7 @@ import (
 
 // Links are the measured connections from a node to all others.
 type Links struct {
-	Node       string    `json:"node" doc:"The id of the answering node."`
+	Node       string    `json:"node" doc:"The ID of the answering node."`
 	Version    string    `json:"version" doc:"The version of the answering node's build."`
 	MeasuredAt time.Time `json:"measured_at" doc:"By the answering node's clock. Measurements are reused for one second."`
 	Links      []Link    `json:"links" nullable:"false" doc:"One for each other member that has not left."`
@@ -17,7 +17,7 @@ type Links struct {
 
 // Link is the connection from one node to another.
 type Link struct {
-	To           string  `json:"to" doc:"The id of the other node."`
+	To           string  `json:"to" doc:"The ID of the other node."`
 	Alive        bool    `json:"alive" doc:"Whether it answers the failure detector."`
 	Answers      bool    `json:"answers" doc:"Whether it answers on the streams that carry data."`
 	RTTMillis    float64 `json:"rtt_ms" doc:"The shortest of three round trips, in milliseconds; 0 without an answer."`
@@ -29,7 +29,7 @@ type Link struct {
 // Load has a node's load metrics: totals since it started, and current backlogs. Rates
 // are the differences between two replies.
 type Load struct {
-	Node          string    `json:"node" doc:"The id of the answering node."`
+	Node          string    `json:"node" doc:"The ID of the answering node."`
 	At            time.Time `json:"at" doc:"By the answering node's clock."`
 	UptimeSeconds float64   `json:"uptime_s"`
 	Requests      Requests  `json:"requests" doc:"Requests to the API, including probes."`
@@ -67,7 +67,7 @@ type Disk struct {
 
 // Waiting has the sizes of the backlogs.
 type Waiting struct {
-	Fanout         float64 `json:"fanout_changes" doc:"Changes whose consequences have not been confirmed yet."`
+	Fanout         float64 `json:"fanout_changes" doc:"Changes whose fan-out has not been confirmed yet."`
 	Search         float64 `json:"search_changes" doc:"Changes that are not in the search index yet."`
 	Unacknowledged float64 `json:"unacknowledged_bytes" doc:"Bytes of writes that a reachable owner has not acknowledged."`
 	Log            float64 `json:"log_entries" doc:"Writes kept in the log until every owner is known to have them."`
@@ -109,7 +109,7 @@ type HotKey struct {
 	Owner     string `json:"owner" doc:"The user, post, name or tag that the rows belong to."`
 	Partition int    `json:"partition"`
 	Writes    int    `json:"writes"`
-	Over      int    `json:"over" doc:"How much the number of writes may be overestimated."`
+	Over      int    `json:"over" doc:"The maximum overestimate of the number of writes."`
 }
 
 // Links makes the node measure the connection to every other. It needs the operator
@@ -144,8 +144,8 @@ func (c *Client) Metrics(ctx context.Context) (io.ReadCloser, error) {
 // and digest, since it is meant for operators.
 type Explanation struct {
 	ID       string            `json:"id" doc:"The key that was asked for."`
-	Kind     string            `json:"kind" doc:"How the id was understood: user, post, name, follow, home entry, or unknown." enum:"user,post,name,follow,home entry,unknown"`
-	Verdict  []string          `json:"verdict" nullable:"false" doc:"What readers see of it, where it is not visible yet, and why."`
+	Kind     string            `json:"kind" doc:"How the ID was understood: user, post, name, follow, home entry, or unknown." enum:"user,post,name,follow,home entry,unknown"`
+	Verdict  []string          `json:"verdict" nullable:"false" doc:"Whether readers see it, where it is not visible yet, and why."`
 	Places   []ExplainedPlace  `json:"places" nullable:"false" doc:"The partitions it is stored in, and who holds them."`
 	Rows     []ExplainedRow    `json:"rows" nullable:"false"`
 	Replicas map[string]string `json:"replicas" nullable:"false" doc:"Disk incarnations that appear in dots, with the node of each where it is known."`

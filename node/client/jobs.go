@@ -11,11 +11,11 @@ import (
 
 // NewJob is the body of POST /v1/queues/{queue}/jobs. Once is sent as its Idempotency-Key.
 type NewJob struct {
-	Payload     json.RawMessage `json:"payload" doc:"What the worker is to know: any JSON, up to 60,000 bytes."`
-	RunAt       time.Time       `json:"run_at,omitzero" doc:"When it is due, within a year; now by default."`
-	Priority    int             `json:"priority,omitempty" minimum:"-100" maximum:"100" doc:"Of the jobs that are due, those with the highest go first."`
-	MaxAttempts int             `json:"max_attempts,omitempty" minimum:"1" maximum:"100" default:"10" doc:"After so many it is dead."`
-	Key         string          `json:"key,omitempty" maxLength:"128" doc:"While a job with this key waits in the queue, it is returned, and no other is made."`
+	Payload     json.RawMessage `json:"payload" doc:"Input for the worker: any JSON, up to 60,000 bytes."`
+	RunAt       time.Time       `json:"run_at,omitzero" doc:"When the job is due, up to a year ahead. Defaults to now."`
+	Priority    int             `json:"priority,omitempty" minimum:"-100" maximum:"100" doc:"Among due jobs, higher priorities run first."`
+	MaxAttempts int             `json:"max_attempts,omitempty" minimum:"1" maximum:"100" default:"10" doc:"The job is dead after this many attempts."`
+	Key         string          `json:"key,omitempty" maxLength:"128" doc:"While a job with this key is waiting in the queue, that job is returned and no new one is created."`
 	Once        string          `json:"-"`
 }
 
@@ -29,7 +29,7 @@ type NewJobs struct {
 // LeaseJobs is the body of POST /v1/queues/{queue}/lease.
 type LeaseJobs struct {
 	Max     int `json:"max,omitempty" minimum:"1" maximum:"100" default:"1" doc:"The maximum number of jobs."`
-	Seconds int `json:"seconds,omitempty" minimum:"1" maximum:"43200" default:"60" doc:"How long you have them: then they return to the queue, unless you complete, fail or extend them."`
+	Seconds int `json:"seconds,omitempty" minimum:"1" maximum:"43200" default:"60" doc:"The length of the lease. The jobs then return to the queue, unless you complete, fail or extend them."`
 	Wait    int `json:"wait,omitempty" minimum:"0" maximum:"60" doc:"How many seconds to wait for the first job."`
 }
 
@@ -42,9 +42,9 @@ type CompleteJob struct {
 // FailJob is the body of POST /v1/jobs/{id}/fail.
 type FailJob struct {
 	Lease   string `json:"lease" maxLength:"64"`
-	Error   string `json:"error,omitempty" doc:"What went wrong, for people. The first 1,000 bytes are kept."`
-	RetryIn *int   `json:"retry_in,omitempty" minimum:"0" maximum:"31622400" doc:"Seconds until it is due again; by default longer after each attempt."`
-	NoRetry bool   `json:"no_retry,omitempty" doc:"The job is dead at once, however many attempts it has left and whatever retry_in says."`
+	Error   string `json:"error,omitempty" doc:"An error message. The first 1,000 bytes are kept."`
+	RetryIn *int   `json:"retry_in,omitempty" minimum:"0" maximum:"31622400" doc:"Seconds until the retry. Defaults to exponential backoff."`
+	NoRetry bool   `json:"no_retry,omitempty" doc:"Mark the job dead immediately, ignoring its remaining attempts and retry_in."`
 }
 
 // SnoozeJob is the body of POST /v1/jobs/{id}/snooze.
@@ -61,14 +61,14 @@ type ExtendJob struct {
 
 // NewSchedule is the body of PUT /v1/queues/{queue}/schedules/{name}.
 type NewSchedule struct {
-	Cron    string          `json:"cron" maxLength:"200" doc:"When: minute, hour, day of the month, month and day of the week, as in 30 6 * * MON, or a word such as @hourly or @midnight, or an interval such as @every 90m. Seconds may come before the five fields, and a year after them. Fields take lists, ranges (also FRI-MON), steps, names, ?, L, W and # as in Quartz, and H or ~ for a value that is chosen once for the schedule. Sunday is 0 or 7. If both days are given, either counts."`
-	Zone    string          `json:"zone,omitempty" maxLength:"64" default:"UTC" doc:"The time zone that is meant, such as Europe/Paris. CRON_TZ=Europe/Paris in front of cron says the same."`
-	Payload json.RawMessage `json:"payload" doc:"What the worker is to know: any JSON, up to 60,000 bytes."`
+	Cron    string          `json:"cron" maxLength:"200" doc:"A cron expression: minute, hour, day of the month, month and day of the week, as in 30 6 * * MON. You can also use a shortcut such as @hourly or @midnight, or an interval such as @every 90m. A seconds field can precede the five fields, and a year can follow them. Fields accept lists, ranges (including FRI-MON), steps and names; ?, L, W and # as in Quartz; and H or ~ for a value chosen once per schedule. Sunday is 0 or 7. If both day fields are set, either can match."`
+	Zone    string          `json:"zone,omitempty" maxLength:"64" default:"UTC" doc:"The schedule's time zone, such as Europe/Paris. You can also put CRON_TZ=Europe/Paris in front of cron."`
+	Payload json.RawMessage `json:"payload" doc:"Input for the worker: any JSON, up to 60,000 bytes."`
 }
 
 // NewWorkerToken is the body of POST /v1/queues/{queue}/tokens. Once is sent as its Idempotency-Key.
 type NewWorkerToken struct {
-	Description string `json:"description,omitempty" maxLength:"100" doc:"Tells you later who has the token."`
+	Description string `json:"description,omitempty" maxLength:"100" doc:"A label for the token."`
 	Once        string `json:"-"`
 }
 

@@ -9,7 +9,7 @@ import (
 
 // NewAccessKey is the body of POST /v1/users/{user}/keys. Key is sent as the Idempotency-Key.
 type NewAccessKey struct {
-	Description string `json:"description,omitempty" maxLength:"100" doc:"What the key is for."`
+	Description string `json:"description,omitempty" maxLength:"100" doc:"A label for the key."`
 	Key         string `json:"-"`
 }
 

@@ -12,7 +12,7 @@ import (
 
 // MediaPatch is the body of PATCH /v1/media/{id}.
 type MediaPatch struct {
-	Description string `json:"description" maxLength:"1500" doc:"What is to be seen or heard, for those who cannot. Empty for none."`
+	Description string `json:"description" maxLength:"1500" doc:"Alt text. Empty for none."`
 }
 
 // Upload uploads a picture, a video or a sound. Name its id in NewPost.Media within a day.

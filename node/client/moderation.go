@@ -28,8 +28,8 @@ type NewRole struct {
 // Appeal is the body of POST /v1/appeals.
 type Appeal struct {
 	Text     string `json:"text" minLength:"1" maxLength:"2000"`
-	Action   string `json:"action,omitempty" maxLength:"26" doc:"The id of the notice that you answer."`
-	Username string `json:"username,omitempty" maxLength:"64" doc:"Of a suspended account."`
+	Action   string `json:"action,omitempty" maxLength:"26" doc:"The ID of the notice that you are appealing."`
+	Username string `json:"username,omitempty" maxLength:"64" doc:"Only for a suspended account."`
 	Password string `json:"password,omitempty" maxLength:"256"`
 }
 

@@ -17,7 +17,7 @@ type Unread struct {
 
 // ReadUpTo is the body of POST /v1/notifications/read.
 type ReadUpTo struct {
-	UpTo string `json:"up_to" minLength:"1" maxLength:"64" doc:"The id of a notification."`
+	UpTo string `json:"up_to" minLength:"1" maxLength:"64" doc:"The ID of a notification."`
 }
 
 // NewMessage is the body of POST /v1/notifications. Key is sent as its
@@ -63,7 +63,7 @@ func (c *Client) ClearNotifications(ctx context.Context) error {
 
 // NewMarker is the body of PUT /v1/markers/{timeline}.
 type NewMarker struct {
-	LastReadID string `json:"last_read_id" minLength:"1" maxLength:"64" doc:"The id of a post or a notification."`
+	LastReadID string `json:"last_read_id" minLength:"1" maxLength:"64" doc:"The ID of a post or a notification."`
 }
 
 // Markers returns how far the client's account has read.

@@ -9,13 +9,13 @@ import (
 // Overview has the reports of all nodes, gathered by the answering node at about the same
 // time.
 type Overview struct {
-	Node   string       `json:"node" doc:"The id of the answering node."`
+	Node   string       `json:"node" doc:"The ID of the answering node."`
 	At     time.Time    `json:"at" doc:"By the answering node's clock."`
 	Ring   Ring         `json:"ring" doc:"As the answering node sees it."`
 	Owners [][]int      `json:"owners" nullable:"false" doc:"For each partition, the indexes of its owners in nodes, first owner first."`
-	Nodes  []NodeReport `json:"nodes" nullable:"false" doc:"Sorted by id."`
+	Nodes  []NodeReport `json:"nodes" nullable:"false" doc:"Sorted by ID."`
 
-	Lacking []Lack `json:"lacking" nullable:"false" doc:"The partitions of which an owner has no whole copy, as far as is known."`
+	Lacking []Lack `json:"lacking" nullable:"false" doc:"Partitions for which an owner is known to lack a complete copy."`
 	Verdict
 }
 
@@ -95,17 +95,17 @@ type Verdict = ClusterHealth
 type ClusterHealth struct {
 	Well     bool      `json:"well" doc:"Whether no problem was found."`
 	Problems []Finding `json:"problems" nullable:"false" doc:"Each problem once, the most serious first."`
-	Notes    []string  `json:"notes" nullable:"false" doc:"Things worth knowing that are not problems."`
+	Notes    []string  `json:"notes" nullable:"false" doc:"Informational notes."`
 	UnderWay []string  `json:"under_way" nullable:"false" doc:"What the nodes are doing in the background."`
 
-	SafeToRestartNext bool     `json:"safe_to_restart_next" doc:"Whether a rolling restart may go on with the next node."`
-	WhyNot            []string `json:"why_not" nullable:"false" doc:"Why it may not."`
+	SafeToRestartNext bool     `json:"safe_to_restart_next" doc:"Whether it is safe to restart the next node."`
+	WhyNot            []string `json:"why_not" nullable:"false" doc:"Why it is not safe."`
 }
 
 // Finding is a problem of the cluster, with advice.
 type Finding struct {
-	Severity string   `json:"severity" enum:"degraded,failing" doc:"degraded: everything is served, but needs attention. failing: something is not served, or not everywhere."`
+	Severity string   `json:"severity" enum:"degraded,failing" doc:"degraded: all requests are served, but something needs attention. failing: some requests cannot be served."`
 	What     string   `json:"what" doc:"What is wrong."`
-	Follows  []string `json:"follows,omitempty" doc:"Its consequences, which end when it does."`
+	Follows  []string `json:"follows,omitempty" doc:"Problems caused by this one, which are resolved with it."`
 	Do       string   `json:"do" doc:"How to fix it."`
 }

@@ -137,7 +137,7 @@ func cutValues(cut social.Cut) url.Values {
 
 // Vote is the body of PUT /v1/posts/{id}/vote.
 type Vote struct {
-	Choices []int `json:"choices" minItems:"1" maxItems:"10" nullable:"false" doc:"Places in the options, from 0."`
+	Choices []int `json:"choices" minItems:"1" maxItems:"10" nullable:"false" doc:"Zero-based indexes of the chosen options."`
 }
 
 // Vote votes in the poll of a post, in place of an earlier vote.

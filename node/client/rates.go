@@ -12,7 +12,7 @@ type Rates struct {
 	Writes   float64 `json:"writes_per_s" doc:"Writes applied, no matter which node coordinated them."`
 	Syncs    float64 `json:"syncs_per_s"`
 	SyncP99  float64 `json:"sync_p99_ms"`
-	Fanout   float64 `json:"fanout_changes" doc:"Changes whose consequences have not been confirmed yet."`
+	Fanout   float64 `json:"fanout_changes" doc:"Changes whose fan-out has not been confirmed yet."`
 	Search   float64 `json:"search_changes" doc:"Changes that are not in the search index yet."`
 	Unacked  float64 `json:"unacknowledged_bytes" doc:"Bytes of writes that a reachable owner has not acknowledged."`
 	Sent     float64 `json:"sent_bytes_per_s" doc:"To other nodes."`

@@ -9,7 +9,7 @@ import (
 
 // Proof is the body of what a token alone may not do.
 type Proof struct {
-	Password string `json:"password" minLength:"1" maxLength:"256" doc:"That of the account."`
+	Password string `json:"password" minLength:"1" maxLength:"256" doc:"The account's password."`
 }
 
 // NewEmail is the body of PUT /v1/users/{user}/email.
@@ -31,12 +31,12 @@ type ResetPassword struct {
 
 // Factor is the body of PUT /v1/users/{user}/two-factor.
 type Factor struct {
-	Code string `json:"code" minLength:"1" maxLength:"64" doc:"What the authenticator shows."`
+	Code string `json:"code" minLength:"1" maxLength:"64" doc:"The code from the authenticator app."`
 }
 
 // RecoveryCodes is its reply.
 type RecoveryCodes struct {
-	Codes []string `json:"recovery_codes" nullable:"false" doc:"Each stands in for a code of the authenticator, once."`
+	Codes []string `json:"recovery_codes" nullable:"false" doc:"Single-use codes that can replace a code from the authenticator app."`
 }
 
 // Security says how the client's account is protected.

@@ -15,8 +15,8 @@ const Me = "me"
 type Login struct {
 	Username string `json:"username" minLength:"1" maxLength:"254" doc:"The username, or the email address of the account."`
 	Password string `json:"password" minLength:"1" maxLength:"256"`
-	Device   string `json:"device,omitempty" maxLength:"64" doc:"A name for this log-in in the list of them. By default it is taken from the User-Agent."`
-	Code     string `json:"code,omitempty" maxLength:"64" doc:"With two-factor log-in: what the authenticator shows, or a recovery code."`
+	Device   string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
+	Code     string `json:"code,omitempty" maxLength:"64" doc:"With two-factor authentication: the code from the authenticator app, or a recovery code."`
 }
 
 // CurrentSession is the reply of GET /v1/sessions/current.

@@ -14,14 +14,14 @@ import (
 // SignUp is the body of POST /v1/users. Key, when not empty, is sent as the
 // Idempotency-Key.
 type SignUp struct {
-	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"ASCII letters, digits and _. Upper case becomes lower case, and spaces around the name are ignored. Names that could pass for staff, such as admin, or for a word of programs, such as me, are reserved."`
+	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"ASCII letters, digits and _. It is converted to lower case and trimmed. Names that look official, such as admin, or have a special meaning, such as me, are reserved."`
 	Password    string `json:"password" minLength:"8" maxLength:"256"`
 	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
 	Bio         string `json:"bio,omitempty" maxLength:"500"`
-	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this log-in in the list of them. By default it is taken from the User-Agent."`
+	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
 	Key         string `json:"-"`
-	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"The code of an invitation, where one is needed."`
-	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join, where moderators approve sign-ups."`
+	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`
+	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join. Shown to moderators if sign-ups need approval."`
 }
 
 // SignedUp is the reply of POST /v1/users: the new account, logged in.
@@ -42,13 +42,13 @@ type UserPatch struct {
 	Username    *string `json:"username,omitempty" minLength:"1" maxLength:"32" doc:"A new username, under the same rules as at sign-up."`
 	DisplayName *string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
 	Bio         *string `json:"bio,omitempty" maxLength:"500"`
-	Avatar      *string `json:"avatar,omitempty" maxLength:"500" doc:"An https URL, or the id of an image stored elsewhere (letters, digits and . _ ~ -). Empty for none."`
-	Header      *string `json:"header,omitempty" maxLength:"500" doc:"The wide picture of the profile, under the same rules as avatar."`
+	Avatar      *string `json:"avatar,omitempty" maxLength:"500" doc:"An https URL, or the ID of an image stored elsewhere (letters, digits and . _ ~ -). Empty for none."`
+	Header      *string `json:"header,omitempty" maxLength:"500" doc:"The profile's header image. The same rules apply as for avatar."`
 
-	Fields *[]social.ProfileField `json:"fields,omitempty" maxItems:"4" nullable:"false" doc:"Lines to add to the profile, such as a website or pronouns. They replace all that there are."`
+	Fields *[]social.ProfileField `json:"fields,omitempty" maxItems:"4" nullable:"false" doc:"Extra profile fields, such as a website or pronouns. They replace all existing fields."`
 
-	Locked       *bool `json:"locked,omitempty" doc:"Whether you approve new followers. Your public posts stay public. Unlocking approves those who wait."`
-	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether search leaves out your account and your posts."`
+	Locked       *bool `json:"locked,omitempty" doc:"Whether new followers need your approval. Your public posts stay public. Unlocking approves all pending requests."`
+	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether your account and posts are excluded from search."`
 }
 
 // Account is the reply for a single account, with more fields than in lists. Notices are
@@ -56,7 +56,7 @@ type UserPatch struct {
 type Account struct {
 	social.User
 	social.RelationCounts
-	Notices []social.Notice `json:"notices,omitempty" nullable:"false" doc:"What the system has changed about your account, newest first, until you dismiss it."`
+	Notices []social.Notice `json:"notices,omitempty" nullable:"false" doc:"Notices about changes to your account, newest first, until you dismiss them."`
 }
 
 // UsersPage is a page of all accounts, with the number of partitions that answered.
@@ -74,24 +74,24 @@ type NewPassword struct {
 // NewPost is the body of POST /v1/posts. Key, when not empty, is sent as the
 // Idempotency-Key.
 type NewPost struct {
-	Text       string            `json:"text,omitempty" maxLength:"5000" doc:"May be left out if there are media."`
-	ReplyTo    string            `json:"reply_to,omitempty" maxLength:"26" doc:"The id of the post that this is a reply to."`
+	Text       string            `json:"text,omitempty" maxLength:"5000" doc:"Optional if the post has media."`
+	ReplyTo    string            `json:"reply_to,omitempty" maxLength:"26" doc:"The ID of the post that this is a reply to."`
 	Visibility social.Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
-	Media      []string          `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The ids of what you uploaded with POST /v1/media: up to four pictures, or one video or sound."`
+	Media      []string          `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"Upload IDs from POST /v1/media: up to four images, or one video or audio file."`
 	Key        string            `json:"-"`
 
-	ContentWarning string          `json:"content_warning,omitempty" maxLength:"500" doc:"What readers see until they ask for the rest."`
-	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is covered until readers ask for it."`
+	ContentWarning string          `json:"content_warning,omitempty" maxLength:"500" doc:"A warning shown in place of the post until the reader expands it."`
+	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it."`
 	Poll           *social.NewPoll `json:"poll,omitempty"`
-	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The id of a post to show below this one: a public post, or an unlisted one if this post is not public."`
-	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The readers of a direct post, each an id or @name. It reaches them and nobody else, whomever its text mentions and whatever it replies to. Left out, a direct post is for those whom its text mentions, and the people of the direct post that it replies to."`
+	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, or an unlisted one if this post is not public."`
+	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct post, each an ID or @name. Only they receive it, regardless of mentions or the post that it replies to. If omitted, the recipients are the mentioned accounts and the participants of the direct post that it replies to."`
 	Language       string          `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
 }
 
 // PostPatch is the body of PATCH /v1/posts/{id}.
 type PostPatch struct {
-	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"5000" doc:"Left out, the text stays."`
-	Media *[]string `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"All that the post then has, under the rules of a new post. What it had and is not named is deleted."`
+	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"5000" doc:"If omitted, the text is unchanged."`
+	Media *[]string `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The complete new list of media, with the same rules as for a new post. Media that you remove is deleted."`
 
 	ContentWarning *string `json:"content_warning,omitempty" maxLength:"500" doc:"Empty for none."`
 	Sensitive      *bool   `json:"sensitive,omitempty"`
@@ -159,7 +159,7 @@ func (c *Client) DeleteUser(ctx context.Context, ref string) error {
 }
 
 // ErrHeld is the error of Post for a post that waits for a moderator. Do not send it again.
-var ErrHeld = errors.New("client: the post is published once a moderator approves it")
+var ErrHeld = errors.New("client: the post is held until a moderator approves it")
 
 // Post publishes a post.
 func (c *Client) Post(ctx context.Context, in NewPost) (social.Post, error) {

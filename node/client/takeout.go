@@ -77,7 +77,7 @@ func upload[T any](ctx context.Context, c *Client, method, path string, r io.Rea
 	}
 	defer resp.Body.Close()
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxReply)).Decode(&out); err != nil {
-		return out, fmt.Errorf("client: reply of %s %s: %w", method, path, err)
+		return out, fmt.Errorf("client: response to %s %s: %w", method, path, err)
 	}
 	return out, nil
 }
@@ -111,7 +111,7 @@ func (c *Client) stream(ctx context.Context, method, path string, body io.Reader
 	defer resp.Body.Close()
 	reply, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
 	if err != nil {
-		return nil, fmt.Errorf("client: reading reply of %s %s: %w", method, path, err)
+		return nil, fmt.Errorf("client: reading response to %s %s: %w", method, path, err)
 	}
 	return nil, parseProblem(resp, reply)
 }

@@ -29,7 +29,7 @@ func (c *Client) At(baseURL string) *Client {
 }
 
 // ErrNoCertificate is returned by TrustCA if the file has no certificates.
-var ErrNoCertificate = errors.New("client: no certificate in PEM")
+var ErrNoCertificate = errors.New("client: no certificate found in the PEM data")
 
 // TrustCA returns an option that verifies https certificates against these authorities,
 // in PEM, instead of the system's.

@@ -54,7 +54,7 @@ func (e snooze) Error() string { return "snoozed for " + e.pause.String() }
 // refuses its requests for good, as for an invalid token.
 func (c *Client) Work(ctx context.Context, queue string, atOnce int, do func(context.Context, social.LeasedJob) (any, error)) error {
 	if atOnce < 1 {
-		return errors.New("client: Work needs at least one job at a time")
+		return errors.New("client: Work needs a concurrency of at least 1")
 	}
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -20,50 +20,50 @@ import (
 // --config are read.
 type Config struct {
 	Data   string `name:"data" placeholder:"DIR" help:"Directory for the node's data. It is created if missing."`
-	Name   string `name:"name" placeholder:"NAME" help:"What people call this node. By default the name of the machine."`
+	Name   string `name:"name" placeholder:"NAME" help:"Name of this node. Defaults to the host name."`
 	HTTP   string `name:"http" default:"127.0.0.1:7400" placeholder:"HOST:PORT" help:"Address of the HTTP API. It is not encrypted unless --tls-cert is set: without that, keep it on loopback or behind a TLS proxy."`
-	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Second address of the API, for operators, such as 127.0.0.1:7403. What shows or changes the cluster is then served only there: /v1/cluster, /metrics, /debug and that page of the console. Set it if --http can be reached from outside. By default --http serves everything."`
+	Admin  string `name:"admin" placeholder:"HOST:PORT" help:"Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then served only there: /v1/cluster, /metrics, /debug and the console's cluster page. Set it if --http is publicly reachable. By default --http serves everything."`
 	P2P    string `name:"p2p" default:"0.0.0.0:7401" placeholder:"HOST:PORT" help:"Address for data between nodes, encrypted."`
 	Gossip string `name:"gossip" default:"0.0.0.0:7402" placeholder:"HOST:PORT" help:"Address for failure detection between nodes, TCP and UDP, encrypted."`
 
-	S3 string `name:"s3" placeholder:"HOST:PORT" help:"Address of the object store, for clients of S3: they name it as their endpoint, with buckets in the path, and sign with an access key of an account. It uses the certificate of --tls-cert. By default it is off."`
+	S3 string `name:"s3" placeholder:"HOST:PORT" help:"Address of the S3-compatible object store. Clients use it as their endpoint, with path-style addressing and an account's access key. It uses the certificate from --tls-cert. Off by default."`
 
-	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which the other nodes reach this one. By default the address that it listens on or, if that is 0.0.0.0, the machine's first private IPv4 address, else its first public one."`
-	Join       []string `name:"join" placeholder:"HOST:PORT,…" help:"Gossip addresses of nodes of the cluster to join. Nodes that start at once with the same list form a new cluster. Without it, a new node starts a new cluster."`
-	SecretFile string   `name:"secret-file" placeholder:"FILE" help:"File with the cluster's secret, 64 hex digits. By default DIR/secret, which the first node of a cluster creates."`
+	Advertise  string   `name:"advertise" placeholder:"HOST" help:"Host name or address at which other nodes reach this one. Defaults to the listen address or, if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one."`
+	Join       []string `name:"join" placeholder:"HOST:PORT,…" help:"Gossip addresses of existing nodes to join. Nodes that start together with the same list form a new cluster. Without it, a new node starts a new cluster."`
+	SecretFile string   `name:"secret-file" placeholder:"FILE" help:"File with the cluster secret, 64 hex digits. Defaults to DIR/secret, which the first node of a cluster creates."`
 
-	Zone   string `name:"zone" placeholder:"NAME" help:"Name of what fails together with this node, such as a rack or a site. Copies are spread over zones. Restart the node to change it."`
-	Weight uint32 `name:"weight" default:"100" placeholder:"N" help:"The node's share of the data: 100 is an ordinary node, 0 stores none. Restart the node to change it."`
-	Edge   bool   `name:"edge" help:"Make this an edge node: it serves everything by asking the others, and keeps only caches. It can be stopped at any time, and nobody waits for it. It needs --join."`
-	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that keep each piece of data. The first node sets it for the whole cluster, for good."`
+	Zone   string `name:"zone" placeholder:"NAME" help:"Failure domain of this node, such as a rack or a site. Copies are spread across zones. Restart the node to change it."`
+	Weight uint32 `name:"weight" default:"100" placeholder:"N" help:"The node's share of the data: 100 is the default, and 0 stores none. Restart the node to change it."`
+	Edge   bool   `name:"edge" help:"Run as an edge node, which serves all requests but stores only caches. It can be stopped at any time. Requires --join."`
+	Copies int    `name:"copies" default:"3" placeholder:"N" help:"Number of nodes that store each piece of data. The first node sets it for the whole cluster, and it cannot be changed."`
 
-	PartitionBits int `name:"partition-bits" default:"8" placeholder:"B" help:"The data is split into 2^B partitions. The first node sets this for the whole cluster, for good."`
+	PartitionBits int `name:"partition-bits" default:"8" placeholder:"B" help:"The data is split into 2^B partitions. The first node sets this for the whole cluster, and it cannot be changed."`
 	MaxInFlight   int `name:"max-in-flight" default:"2048" placeholder:"N" help:"Maximum number of concurrent requests; more are asked to retry later."`
 	MaxStreams    int `name:"max-streams" default:"16384" placeholder:"N" help:"Maximum number of open live streams; more are sent to other nodes."`
 
-	DrainSeconds int `name:"drain-seconds" default:"2" placeholder:"N" help:"Time for which a node that is told to stop keeps serving while /readyz and DNS report it as not ready, so that clients can move to other nodes. Set it higher than the interval of your load balancer's health checks. A node that is alone stops at once."`
+	DrainSeconds int `name:"drain-seconds" default:"2" placeholder:"N" help:"How long a stopping node keeps serving while /readyz and DNS report it as not ready, so that clients can move to other nodes. Set it higher than your load balancer's health check interval. A node without peers stops immediately."`
 
-	FileCache int `name:"file-cache" default:"1024" placeholder:"MIB" help:"Space on disk for copies of files that lie on other nodes, in MiB, so that what is read often is served from near. 0 keeps none."`
+	FileCache int `name:"file-cache" default:"1024" placeholder:"MIB" help:"Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache."`
 
 	SignUpsPerMinute int `name:"signups-per-minute" default:"0" placeholder:"N" help:"Maximum number of new accounts per minute from one client address; 0 means no limit. Set it if the API is public."`
 	PostsPerMinute   int `name:"posts-per-minute" default:"6000" placeholder:"N" help:"Maximum number of posts, reposts and messages per minute by one account on this node; 0 means no limit. Imports are not counted."`
 
-	MaxUploadMB   int `name:"max-upload-mb" default:"100" placeholder:"N" help:"Greatest video or sound that is taken, in MiB. Pictures may have up to 40 MiB of it."`
-	MaxMegapixels int `name:"max-megapixels" default:"50" placeholder:"N" help:"Greatest picture that is taken, in million pixels. All pictures that are prepared at one time share about 10 MB of memory for each million."`
+	MaxUploadMB   int `name:"max-upload-mb" default:"100" placeholder:"N" help:"Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB."`
+	MaxMegapixels int `name:"max-megapixels" default:"50" placeholder:"N" help:"Maximum size of an image, in megapixels. Concurrent image processing shares about 10 MB of memory per megapixel of this limit."`
 
-	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks to loopback and private network addresses, and previews of pages there. By default only public addresses are allowed."`
-	LinkPreviews        bool `name:"link-previews" help:"Show what is behind links: when somebody reads a post with a link, the node asks that website for the title and the description of the page. By default it asks no website."`
+	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks and link previews to reach loopback and private network addresses. By default only public addresses are allowed."`
+	LinkPreviews        bool `name:"link-previews" help:"Enable link previews: when someone reads a post with a link, the node fetches the page's title and description. Off by default."`
 
-	SMTP             string `name:"smtp" placeholder:"URL" help:"Server for e-mail, such as codes for lost passwords: smtp://USER@HOST:587, which must offer STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default e-mail is written to the log, and whoever reads that can set passwords."`
+	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
 	SMTPPasswordFile string `name:"smtp-password-file" placeholder:"FILE" help:"File with the password of the user in --smtp."`
-	MailFrom         string `name:"mail-from" placeholder:"ADDRESS" help:"Sender of e-mail, such as 'Our Town <hello@example.org>'."`
-	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with confirm.txt, reset.txt or moderated.txt, which replace the texts of e-mail. Each is a Go template whose first line is the subject."`
-	PublicURL        string `name:"public-url" placeholder:"URL" help:"Where people open the console, such as https://social.example.org, for the links in e-mail. By default e-mail has only codes."`
+	MailFrom         string `name:"mail-from" placeholder:"ADDRESS" help:"Sender of email, such as 'Our Town <hello@example.org>'."`
+	MailTemplates    string `name:"mail-templates" placeholder:"DIR" help:"Directory with custom email templates: confirm.txt, reset.txt or moderated.txt. Each is a Go template whose first line is the subject."`
+	PublicURL        string `name:"public-url" placeholder:"URL" help:"Public URL of the cluster, such as https://social.example.org, used for links in email and in the Mastodon API. Without it, emails contain only codes."`
 
-	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster regularly, to this directory or to s3://BUCKET/PREFIX. Set it alike on all nodes: one of them takes each backup. The bucket's keys are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For another store than Amazon's, add ?endpoint=URL. By default there are no backups."`
-	BackupEvery        time.Duration `name:"backup-every" default:"24h" placeholder:"TIME" help:"Time between two backups, such as 24h or 30m. The first is taken at once."`
+	BackupTo           string        `name:"backup-to" placeholder:"DIR" help:"Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. Use the same value on all nodes; one of them takes each backup. Bucket credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other than Amazon, add ?endpoint=URL. Off by default."`
+	BackupEvery        time.Duration `name:"backup-every" default:"24h" placeholder:"TIME" help:"Time between backups, such as 24h or 30m. The first is taken immediately."`
 	BackupKeep         int           `name:"backup-keep" default:"7" placeholder:"N" help:"Number of backups to keep; 0 keeps all. Older ones are deleted after each new one. Other files are left alone."`
-	BackupWithoutFiles bool          `name:"backup-without-files" help:"Leave the content of files, such as pictures, out of these backups."`
+	BackupWithoutFiles bool          `name:"backup-without-files" help:"Exclude the contents of media and other files from scheduled backups."`
 
 	TLSCert        string   `name:"tls-cert" placeholder:"FILE" help:"PEM file with the certificate of the API and its chain. The API is then served over HTTPS only. A renewed file is loaded without a restart."`
 	TLSKey         string   `name:"tls-key" placeholder:"FILE" help:"PEM file with the private key for --tls-cert."`

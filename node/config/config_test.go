@@ -231,10 +231,10 @@ func TestBackupsAreSetSensiblyOrNotAtAll(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--backup-to /mnt/backups --backup-every 90m --backup-keep 0": "",
 		"--backup-to s3://ours/a --backup-every 24h":                  "",
-		"--backup-to gs://ours":                                       "must be a directory or s3://BUCKET/PREFIX",
+		"--backup-to gs://ours":                                       "use a directory or s3://BUCKET/PREFIX",
 		"--backup-to s3://key:secret@ours":                            "AWS_ACCESS_KEY_ID",
-		"--backup-to a --backup-every daily":                          "must be a time such as 24h",
-		"--backup-to a --backup-every 1ms":                            "--backup-every: 1ms must be a second or more",
+		"--backup-to a --backup-every daily":                          "must be a duration such as 24h",
+		"--backup-to a --backup-every 1ms":                            "--backup-every: 1ms must be at least one second",
 		"--backup-to a --backup-keep=-1":                              "--backup-keep: -1 must be 0 to",
 		"--backup-every 1h":                                           "no effect without --backup-to",
 	} {

@@ -25,7 +25,7 @@ func parseFile(path string, text []byte) (map[string]entry, []error) {
 	}
 	root := document.Content[0]
 	if root.Kind != yaml.MappingNode {
-		return nil, []error{fmt.Errorf("--config: %s must have lines of NAME: VALUE", path)}
+		return nil, []error{fmt.Errorf("--config: %s must contain lines of the form NAME: VALUE", path)}
 	}
 	out := map[string]entry{}
 	var all []error
@@ -35,9 +35,9 @@ func parseFile(path string, text []byte) (map[string]entry, []error) {
 		values, err := valuesOf(value)
 		switch _, twice := out[key.Value]; {
 		case !isSetting(key.Value):
-			err = fmt.Errorf("is no setting; did you mean %s?", nearest(key.Value))
+			err = fmt.Errorf("is not a setting; did you mean %s?", nearest(key.Value))
 		case twice:
-			err = errors.New("is given a second time; keep one")
+			err = errors.New("is set twice; remove one")
 		}
 		if err != nil {
 			all = append(all, fmt.Errorf("%s: %s: %w", place, key.Value, err))

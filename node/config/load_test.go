@@ -108,8 +108,8 @@ func TestWhatAShellWouldHaveTakenOffIsRefused(t *testing.T) {
 		"a path in quotes": {map[string]string{"GRAPEVINE_DATA": `"/data"`}, "", `GRAPEVINE_DATA: "/data" has quotes`},
 		"a list in quotes": {map[string]string{"GRAPEVINE_DATA": "d", "GRAPEVINE_JOIN": `'a:1'`}, "", `GRAPEVINE_JOIN: 'a:1' has quotes`},
 		"an address, too":  {map[string]string{"GRAPEVINE_DATA": "d", "GRAPEVINE_HTTP": `":7400"`}, "", `GRAPEVINE_HTTP: ":7400" has quotes`},
-		"a home directory": {nil, "data: ~/grapevine\n", "gv.yaml:1: data: ~/grapevine begins with a ~"},
-		"that of a secret": {nil, "data: d\nsecret-file: ~ada/secret\n", "gv.yaml:2: secret-file: ~ada/secret begins with a ~"},
+		"a home directory": {nil, "data: ~/grapevine\n", "gv.yaml:1: data: ~/grapevine starts with a ~"},
+		"that of a secret": {nil, "data: d\nsecret-file: ~ada/secret\n", "gv.yaml:2: secret-file: ~ada/secret starts with a ~"},
 	} {
 		if _, err := load(t, c.file, c.env); err == nil || !strings.HasPrefix(err.Error(), c.want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s: %v, want %s", name, err, c.want)
@@ -151,9 +151,9 @@ func TestLoadReportsAllMistakesOfAllSourcesAtOnce(t *testing.T) {
 	}
 	lines := strings.Split(err.Error(), "\n")
 	want := []string{
-		"gv.yaml:1: zoen: is no setting; did you mean zone?",
+		"gv.yaml:1: zoen: is not a setting; did you mean zone?",
 		"gv.yaml:4: zone: must have a value",
-		"gv.yaml:6: log-level: is given a second time",
+		"gv.yaml:6: log-level: is set twice",
 		`gv.yaml:3: weight: must be one value, not 2`,
 		`gv.yaml:2: copies: "many" must be a whole number`,
 		`GRAPEVINE_MAX_IN_FLIGHT: "few" must be a whole number`,

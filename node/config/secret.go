@@ -34,11 +34,11 @@ func ParseSecret(text string) (Secret, error) {
 	var s Secret
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return Secret{}, errors.New("is empty, as after a copy that failed; copy it again from a running node of the cluster")
+		return Secret{}, errors.New("is empty; copy it again from a running node of the cluster")
 	}
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != len(s) {
-		return Secret{}, errors.New("is no cluster secret, which is 64 hex digits; copy it again from a running node of the cluster")
+		return Secret{}, errors.New("is not a cluster secret (64 hex digits); copy it again from a running node of the cluster")
 	}
 	copy(s[:], b)
 	return s, nil
@@ -86,12 +86,12 @@ func (c Config) LoadSecret() (Secret, error) {
 	case !errors.Is(err, ErrNoSecret):
 		return s, err
 	case c.SecretFile != "":
-		return Secret{}, fmt.Errorf("%w; copy the file from a node of the cluster, or make one with `openssl rand -hex 32`", err)
+		return Secret{}, fmt.Errorf("%w; copy the file from a node of the cluster, or generate one with `openssl rand -hex 32`", err)
 	case len(c.Join) > 0:
-		return Secret{}, fmt.Errorf("%w; a node that joins needs the secret of the cluster: copy DIR/secret from a running node to %s, or name a copy with --secret-file", err, c.secretPath())
+		return Secret{}, fmt.Errorf("%w; a joining node needs the cluster secret: copy DIR/secret from a running node to %s, or pass a copy with --secret-file", err, c.secretPath())
 	}
 	if _, err := os.Stat(c.StoreDir()); err == nil {
-		return Secret{}, fmt.Errorf("%w, but %s holds the data of a node that had one: name it with --secret-file, or copy it there from a running node", ErrNoSecret, c.Data)
+		return Secret{}, fmt.Errorf("%w, but %s contains data from a node that had one: pass it with --secret-file, or copy it there from a running node", ErrNoSecret, c.Data)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return Secret{}, fmt.Errorf("reading the data directory: %w", err)
 	}
@@ -113,7 +113,7 @@ func (c Config) makeSecret() (Secret, error) {
 	var s Secret
 	rand.Read(s[:])
 	if err := os.MkdirAll(c.Data, 0o700); err != nil {
-		return Secret{}, fmt.Errorf("making the data directory: %w", err)
+		return Secret{}, fmt.Errorf("creating the data directory: %w", err)
 	}
 	if err := writeFile(c.secretPath(), hex.EncodeToString(s[:])+"\n"); err != nil {
 		return Secret{}, fmt.Errorf("writing the cluster secret: %w", err)

@@ -218,7 +218,7 @@ func (f field) set(c *Config, values []string) error {
 	case reflect.Int64:
 		var d time.Duration
 		if d, err = time.ParseDuration(word); err != nil {
-			return fmt.Errorf("%q must be a time such as 24h or 30m", value)
+			return fmt.Errorf("%q must be a duration such as 24h or 30m", value)
 		}
 		at.SetInt(int64(d))
 	case reflect.Int:
@@ -230,7 +230,7 @@ func (f field) set(c *Config, values []string) error {
 	case reflect.Uint32:
 		var n uint64
 		if n, err = strconv.ParseUint(word, 10, f.kind.Bits()); err != nil {
-			return fmt.Errorf("%q must be a whole number of 0 to %d", value, uint32(1<<32-1))
+			return fmt.Errorf("%q must be a whole number from 0 to %d", value, uint32(1<<32-1))
 		}
 		at.SetUint(n)
 	}
@@ -244,7 +244,7 @@ var synonyms = map[string]string{"warning": "warn", "yes": "true", "on": "true",
 // variables, and a path would begin with one.
 func checkQuotes(value string) error {
 	if len(value) > 1 && (value[0] == '"' || value[0] == '\'') && value[0] == value[len(value)-1] {
-		return fmt.Errorf("%s has quotes that are part of the value here; write it without them", value)
+		return fmt.Errorf("%s contains literal quotes; remove them", value)
 	}
 	return nil
 }
@@ -252,7 +252,7 @@ func checkQuotes(value string) error {
 // checkHome refuses a ~ that only a shell replaces, and not everywhere.
 func checkHome(path string) error {
 	if strings.HasPrefix(path, "~") {
-		return fmt.Errorf("%s begins with a ~ that nothing has replaced by a home directory; write the path in full, or ./%[1]s if it is called so", path)
+		return fmt.Errorf("%s starts with a ~ that was not expanded; use the full path, or ./%[1]s if that is really its name", path)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (v *verifier) check(name string, err error) { v.wrong(err != nil, name, "%v
 
 func (v *verifier) addresses() {
 	c := v.config
-	v.wrong(c.Data == "", "data", "is required: name a directory for the node's data")
+	v.wrong(c.Data == "", "data", "is required: specify a directory for the node's data")
 	v.check("name", p2p.VerifyName(c.Name))
 	v.check("http", checkAddr(c.HTTP, true))
 	if c.Admin != "" {
@@ -63,7 +63,7 @@ func (v *verifier) ring() {
 	c := v.config
 	v.check("zone", VerifyZone(c.Zone))
 	v.check("weight", VerifyWeight(c.Weight))
-	v.wrong(c.Edge && len(c.Join) == 0, "edge", "needs --join: name nodes of the cluster that this one is to serve")
+	v.wrong(c.Edge && len(c.Join) == 0, "edge", "needs --join: specify nodes of the cluster that this one should serve")
 	v.wrong(c.Copies < 1 || c.Copies > MaxCopies, "copies", "%d must be 1 to %d; 3 survives the loss of two disks", c.Copies, MaxCopies)
 	v.wrong(c.PartitionBits < 1 || c.PartitionBits > MaxPartitionBits, "partition-bits", "%d must be 1 to %d; 8 makes 256 partitions", c.PartitionBits, MaxPartitionBits)
 }
@@ -74,12 +74,12 @@ func (v *verifier) service() {
 	v.wrong(c.MaxInFlight < 1 || c.MaxInFlight > maxInFlight, "max-in-flight", "%d must be 1 to %d", c.MaxInFlight, maxInFlight)
 	v.wrong(c.FileCache < 0 || c.FileCache > maxCache, "file-cache", "%d must be 0 to %d MiB", c.FileCache, maxCache)
 	v.wrong(c.DrainSeconds < 0 || c.DrainSeconds > maxDrain, "drain-seconds", "%d must be 0 to %d", c.DrainSeconds, maxDrain)
-	v.wrong(c.SignUpsPerMinute < 0 || c.SignUpsPerMinute > maxPerMinute, "signups-per-minute", "%d must be 0 to %d; 0 sets no bound", c.SignUpsPerMinute, maxPerMinute)
-	v.wrong(c.PostsPerMinute < 0 || c.PostsPerMinute > maxPerMinute, "posts-per-minute", "%d must be 0 to %d; 0 sets no bound", c.PostsPerMinute, maxPerMinute)
+	v.wrong(c.SignUpsPerMinute < 0 || c.SignUpsPerMinute > maxPerMinute, "signups-per-minute", "%d must be 0 to %d; 0 means no limit", c.SignUpsPerMinute, maxPerMinute)
+	v.wrong(c.PostsPerMinute < 0 || c.PostsPerMinute > maxPerMinute, "posts-per-minute", "%d must be 0 to %d; 0 means no limit", c.PostsPerMinute, maxPerMinute)
 	v.wrong(c.MaxUploadMB < 1 || c.MaxUploadMB > maxUpload, "max-upload-mb", "%d must be 1 to %d", c.MaxUploadMB, maxUpload)
 	v.wrong(c.MaxMegapixels < 1 || c.MaxMegapixels > maxMegapixels, "max-megapixels", "%d must be 1 to %d", c.MaxMegapixels, maxMegapixels)
-	v.wrong(c.TLSCert == "" && c.TLSKey != "", "tls-cert", "is required with --tls-key: name the file of the certificate")
-	v.wrong(c.TLSCert != "" && c.TLSKey == "", "tls-key", "is required with --tls-cert: name the file of its key")
+	v.wrong(c.TLSCert == "" && c.TLSKey != "", "tls-cert", "is required with --tls-key: specify the certificate file")
+	v.wrong(c.TLSCert != "" && c.TLSKey == "", "tls-key", "is required with --tls-cert: specify the key file")
 	for _, cidr := range c.TrustedProxies {
 		_, err := parseNetwork(cidr)
 		v.check("trusted-proxies", err)
@@ -109,21 +109,21 @@ func (v *verifier) mail() {
 		return
 	}
 	_, shown := u.User.Password()
-	v.wrong(shown, "smtp", "must not have the password, which others could see: put it in a file for --smtp-password-file")
-	v.wrong(!shown && (u.User == nil) != (c.SMTPPasswordFile == ""), "smtp-password-file", "goes with a user in --smtp: give both, or neither")
+	v.wrong(shown, "smtp", "must not contain the password, which other users could see; put it in a file and use --smtp-password-file")
+	v.wrong(!shown && (u.User == nil) != (c.SMTPPasswordFile == ""), "smtp-password-file", "must be used together with a user in --smtp; set both, or neither")
 }
 
 func (v *verifier) backups() {
 	c := v.config
 	if c.BackupTo == "" {
 		for _, name := range []string{"backup-every", "backup-keep", "backup-without-files"} {
-			v.wrong(c.origins[name].place == fromFlag, name, "has no effect without --backup-to: name a directory or s3://BUCKET/PREFIX")
+			v.wrong(c.origins[name].place == fromFlag, name, "has no effect without --backup-to: specify a directory or s3://BUCKET/PREFIX")
 		}
 		return
 	}
 	_, err := archive.ParseLocation(c.BackupTo)
 	v.check("backup-to", err)
-	v.wrong(c.BackupEvery < time.Second, "backup-every", "%v must be a second or more; 24h is usual", c.BackupEvery)
+	v.wrong(c.BackupEvery < time.Second, "backup-every", "%v must be at least one second; 24h is typical", c.BackupEvery)
 	v.wrong(c.BackupKeep < 0 || c.BackupKeep > maxBackups, "backup-keep", "%d must be 0 to %d; 0 keeps all", c.BackupKeep, maxBackups)
 }
 
@@ -172,7 +172,7 @@ func verifyDomain(name string) error {
 // VerifyZone checks the name of a zone; "" is none.
 func VerifyZone(zone string) error {
 	if len(zone) > MaxZone || strings.ContainsFunc(zone, notZone) {
-		return fmt.Errorf("%q must be at most %d of a-z, A-Z, 0-9, - and _", zone, MaxZone)
+		return fmt.Errorf("%q must be at most %d characters from a-z, A-Z, 0-9, - and _", zone, MaxZone)
 	}
 	return nil
 }
@@ -180,7 +180,7 @@ func VerifyZone(zone string) error {
 // VerifyWeight checks a node's share of the data.
 func VerifyWeight(weight uint32) error {
 	if weight > MaxWeight {
-		return fmt.Errorf("%d must be 0 to %d; 100 is one ordinary node", weight, MaxWeight)
+		return fmt.Errorf("%d must be 0 to %d; the default is 100", weight, MaxWeight)
 	}
 	return nil
 }
@@ -204,11 +204,11 @@ func checkAddr(addr string, listen bool) error {
 	n, err := strconv.ParseUint(port, 10, 16)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%q must have a port of 0 to 65535", addr)
+		return fmt.Errorf("%q must have a port from 0 to 65535", addr)
 	case !listen && n == 0:
-		return fmt.Errorf("%q must name the port of a running node", addr)
+		return fmt.Errorf("%q must include the port of a running node", addr)
 	case !listen && host == "":
-		return fmt.Errorf("%q must name the host of a running node", addr)
+		return fmt.Errorf("%q must include the host of a running node", addr)
 	}
 	return nil
 }

@@ -33,9 +33,9 @@ func (x *exchange) checkListener() error {
 		return nil
 	}
 	if !x.IsOperator() {
-		return gateway.NewError(adminOnly, "", "the node serves this only at the address of its --admin")
+		return gateway.NewError(adminOnly, "", "this endpoint is served only at the node's --admin address")
 	}
-	e := gateway.NewError(adminOnly, "", "the node serves this only at "+admin)
+	e := gateway.NewError(adminOnly, "", "this endpoint is served only at "+admin)
 	e.Header.Set(client.HeaderAdmin, admin)
 	return e
 }

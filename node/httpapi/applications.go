@@ -25,22 +25,23 @@ func (a *api) applicationRoutes() {
 	tags := []string{"changes"}
 	register(a, operator, huma.Operation{
 		OperationID: "create-application-key", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Create a key with which an application reads the change feed; only this reply has it", Errors: []int{http.StatusInsufficientStorage},
+		Summary: "Create an application key for the change feed; it is shown only once", Errors: []int{http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.NewApplicationKey }) (*bodyReply[social.ApplicationKey], error) {
 		return with(a.Applications.Create(ctx, in.Body))
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "list-application-keys", Method: http.MethodGet, Path: path, Tags: tags,
-		Summary:     "List the keys of applications that have not expired",
-		Description: "A key that `grapevine token --application` printed, in any release, is listed from its first use. At most 1,000 are listed.",
+		Summary:     "List unexpired application keys",
+		Description: "A key printed by `grapevine token --application` is listed after its first use. At most 1,000 keys are listed.",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.ApplicationKey], error) {
 		return whole(a.Applications.List(ctx))
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "revoke-application-keys", Method: http.MethodPost, Path: path + "/revoke", Tags: tags,
-		Summary:     "Revoke a key, or all keys of an application, on all nodes",
-		Description: "Streams that are open with a revoked key get nothing more, and end within a second. The reply lists the revoked keys that are known. While a node runs an earlier release, which would take them still, it is a 503.",
-		Errors:      []int{http.StatusNotFound, http.StatusInsufficientStorage},
+		Summary: "Revoke a key, or all keys of an application, on all nodes",
+		Description: "Streams that use a revoked key receive no more data and close within a second. The response lists the known keys that were revoked. " +
+			"Returns 503 while any node runs an earlier release, which would still accept them.",
+		Errors: []int{http.StatusNotFound, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.KeyRevocation }) (*pageReply[social.ApplicationKey], error) {
 		return whole(a.Applications.Revoke(ctx, in.Body))
 	})

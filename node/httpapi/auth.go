@@ -50,7 +50,7 @@ func (x *exchange) identify(need access, scope social.Scope) error {
 			continue
 		}
 		if x.who.Anonymous() {
-			return gateway.NewError(gateway.Unauthorized, "Authorization", "me is the account of a token; send Authorization: Bearer TOKEN")
+			return gateway.NewError(gateway.Unauthorized, "Authorization", "\"me\" requires a token; send Authorization: Bearer TOKEN")
 		}
 		x.r.SetPathValue(name, x.who.User)
 	}
@@ -66,7 +66,7 @@ func (x *exchange) authorize(need access) error {
 	case err != nil:
 	case strings.HasPrefix(token, social.WorkerTokenPrefix):
 		if need != worker {
-			return gateway.NewError(gateway.Unauthorized, "Authorization", "a worker token can only lease and end the jobs of its queue; send another token")
+			return gateway.NewError(gateway.Unauthorized, "Authorization", "a worker token can only lease and finish the jobs of its queue; use a login token")
 		}
 		x.who, err = x.api.Jobs.Authenticate(x.r.Context(), token)
 	case need == keeper && x.IsOperator():

@@ -23,7 +23,7 @@ type Background interface {
 func (a *api) accepted() map[string]*huma.Response {
 	job := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Job](), true, "")
 	return map[string]*huma.Response{"202": {
-		Description: "The job that does it. `Location` is its URL: GET shows its state, and DELETE calls it off.",
+		Description: "The background job. `Location` is its URL: GET shows its state, and DELETE cancels it.",
 		Content:     map[string]*huma.MediaType{"application/json": {Schema: job}},
 	}}
 }
@@ -32,8 +32,8 @@ func (a *api) backgroundRoutes() {
 	tags := []string{"users"}
 	register(a, account, huma.Operation{
 		OperationID: "start-export", Method: http.MethodPost, Path: "/v1/users/{user}/exports", Tags: tags,
-		Summary: "Have your account exported in the background", DefaultStatus: http.StatusAccepted, Responses: a.accepted(),
-		Description: "For large accounts. When the job is done, its file can be loaded for a day.",
+		Summary: "Export your account in the background", DefaultStatus: http.StatusAccepted, Responses: a.accepted(),
+		Description: "For large accounts. When the job is done, the file can be downloaded for a day.",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		OnceInput
@@ -43,20 +43,20 @@ func (a *api) backgroundRoutes() {
 	})
 	a.stream(account, a.loadExport, huma.Operation{
 		OperationID: "load-export", Method: http.MethodGet, Path: "/v1/users/{user}/exports/{id}", Tags: tags,
-		Summary:     "Load an export that was made in the background",
-		Description: "The file is that of GET /v1/users/{user}/export. A download that broke off goes on with `Range`, at any node. 409 says that the job is not done.",
-		Parameters:  []*huma.Param{userParam(), {Name: "id", In: "path", Required: true, Description: "The id of the job.", Schema: &huma.Schema{Type: huma.TypeString}}},
+		Summary:     "Download a background export",
+		Description: "The format is the same as for GET /v1/users/{user}/export. Resume an interrupted download with `Range`, on any node. Returns 409 if the job is not done.",
+		Parameters:  []*huma.Param{userParam(), {Name: "id", In: "path", Required: true, Description: "The ID of the job.", Schema: &huma.Schema{Type: huma.TypeString}}},
 		Responses:   exportReplies(),
 		Errors:      []int{http.StatusForbidden, http.StatusConflict},
 	})
 	start := takesImport(huma.Operation{
 		OperationID: "start-import", Method: http.MethodPost, Path: "/v1/users/{user}/imports", Tags: tags,
-		Summary: "Have a file imported in the background", DefaultStatus: http.StatusAccepted, Responses: a.accepted(),
-		Description: "For large accounts: the reply comes as soon as the file is stored. The file, and the `result` of the job, are those of POST /v1/users/{user}/import.",
+		Summary: "Import a file in the background", DefaultStatus: http.StatusAccepted, Responses: a.accepted(),
+		Description: "For large accounts: responds as soon as the file is stored. The file format and the job's `result` are the same as for POST /v1/users/{user}/import.",
 	})
 	start.Parameters = append(start.Parameters, &huma.Param{
 		Name: client.HeaderIdempotency, In: "header", Schema: &huma.Schema{Type: huma.TypeString},
-		Description: "Any string of up to 128 bytes. Repeating a request with the same key, on any node, returns the job that the first one made.",
+		Description: "Any string of up to 128 bytes. Repeating a request with the same key, on any node, returns the original job.",
 	})
 	a.stream(account, a.startImport, start)
 }

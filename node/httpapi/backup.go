@@ -51,9 +51,9 @@ func (a *api) backupRoutes() {
 		Summary:     "Stream partitions of this node, for a backup",
 		Description: "Each partition is a consistent snapshot and ends with a count of its rows; a stream without it is incomplete. 503 when this node does not own the first partition or has not caught up with it. `grapevine backup` writes these streams to a file.",
 		Parameters: []*huma.Param{
-			parameter("partitions", "Ids, separated by commas.", true, text),
-			parameter("as_is", "Give what is here, though this node owns it no longer or has not caught up.", false, flag),
-			parameter("files", "Give the content of files too.", false, flag),
+			parameter("partitions", "Comma-separated partition IDs.", true, text),
+			parameter("as_is", "Return local data even if this node no longer owns it or has not caught up.", false, flag),
+			parameter("files", "Include file contents.", false, flag),
 		},
 		Responses: map[string]*huma.Response{"200": {
 			Description: "Archive frames.", Content: map[string]*huma.MediaType{archive.MediaType: {}},
@@ -66,8 +66,9 @@ func (a *api) backupRoutes() {
 		Summary:     "Restore a block of a backup",
 		Description: "Existing rows are skipped, so a block can be sent again. 409 when the cluster has users, unless resume is set. `grapevine restore` sends the blocks of a file.",
 		Parameters: []*huma.Param{
-			parameter("resume", "Go on though the cluster has users.", false, flag),
-			parameter("only", "results: only what followed from something, such as notifications. causes: only the rest. Restore the results of all blocks first, or people are told again of what they know. By default, everything.", false,
+			parameter("resume", "Continue even if the cluster already has users.", false, flag),
+			parameter("only", "results: only derived rows, such as notifications. causes: all other rows. Restore the results of all blocks first, or users get "+
+				"duplicate notifications. Defaults to everything.", false,
 				&huma.Schema{Type: huma.TypeString, Enum: []any{client.RestoreResults, client.RestoreCauses}}),
 		},
 		RequestBody: &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{archive.MediaType: {}}},
@@ -101,7 +102,7 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 		switch {
 		case err == nil:
 		case x.Status() != 0:
-			a.Log.Warn("a stream broke off", "request", x.ID(), "path", op.Path, "error", err)
+			a.Log.Warn("stream interrupted", "request", x.ID(), "path", op.Path, "error", err)
 			panic(http.ErrAbortHandler) // a cut connection shows the client that the reply is incomplete
 		default:
 			x.Fail(err)
@@ -152,7 +153,7 @@ func readPartitions(list string) ([]store.Partition, error) {
 	for id := range strings.SplitSeq(list, ",") {
 		n, err := strconv.ParseUint(id, 10, 16)
 		if err != nil || len(out) == store.Slots {
-			return nil, gateway.NewError(gateway.Invalid, "partitions", "must be the ids of partitions, separated by commas")
+			return nil, gateway.NewError(gateway.Invalid, "partitions", "must be a comma-separated list of partition IDs")
 		}
 		out = append(out, store.Partition(n))
 	}

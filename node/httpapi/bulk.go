@@ -38,21 +38,26 @@ func (a *api) bulkRoutes() {
 	}
 	a.stream(operator, a.bulk, huma.Operation{
 		OperationID: "bulk", Method: http.MethodPost, Path: bulkPath, Tags: []string{"users"},
-		Summary: "Take accounts, follows, posts and likes of another system",
-		Description: "The body has one JSON object a line, as many as you like. Ids are those of the other system. Sending a file again changes nothing, also after a failure half-way and to another node: what is here stays as it is, and what was deleted here does not come back. Only follows and likes that were taken back since are made again.\n\n" +
-			"Lines may be as databases dump them: ids as numbers, null for what is missing, the brackets and commas of an array around them, and times such as `2024-05-01 12:00:00+00` or the seconds or milliseconds since 1970.\n\n" +
-			"Name an account or a post after the line that makes it. Posts keep their time, and are marked with imported_at. Nobody is notified. An account without a password_hash has no password.\n\n" +
-			"The reply has a line for each line that was refused, as they are read, and a last one with the counts. If the last one is missing or not `complete`, send the file again.",
+		Summary: "Bulk import accounts, follows, posts and likes from another system",
+		Description: "The body has one JSON object per line, with no size limit. IDs are those of the source system. Sending a file again is safe, even " +
+			"after a partial failure or to another node: existing data is unchanged, and deleted data is not recreated. The exception is " +
+			"follows and likes that have since been undone, which are recreated.\n\n" +
+			"Common database dump formats are accepted: numeric IDs, null for missing values, surrounding array brackets and commas, and times " +
+			"such as `2024-05-01 12:00:00+00` or Unix seconds or milliseconds.\n\n" +
+			"Define an account or post before any line that refers to it. Posts keep their original time and are marked with imported_at. No " +
+			"notifications are sent. An account without a password_hash has no password.\n\n" +
+			"The response streams one line for each rejected input line, then a final line with the counts. If the final line is missing or " +
+			"not `complete`, send the file again.",
 		Parameters: []*huma.Param{
-			{Name: "source", In: "query", Schema: &huma.Schema{Type: huma.TypeString, MaxLength: new(maxSource)}, Description: "Where the ids are from, if you take the data of several systems: each has ids of its own."},
-			{Name: "zone", In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "The time zone of times that name none, such as UTC, Europe/Paris or +02:00. Without it, their lines are refused."},
-			{Name: "ids", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "Reply with the ids that accounts and posts have here, too."},
+			{Name: "source", In: "query", Schema: &huma.Schema{Type: huma.TypeString, MaxLength: new(maxSource)}, Description: "A name for the source system. Use it when you import from several systems, so that their IDs do not collide."},
+			{Name: "zone", In: "query", Schema: &huma.Schema{Type: huma.TypeString}, Description: "The time zone for times that have none, such as UTC, Europe/Paris or +02:00. Without it, such lines are rejected."},
+			{Name: "ids", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "Also return the new IDs of the accounts and posts."},
 		},
 		RequestBody: &huma.RequestBody{Required: true, Content: one(
 			reflect.TypeFor[social.BulkUser](), reflect.TypeFor[social.BulkFollow](), reflect.TypeFor[social.BulkPost](), reflect.TypeFor[social.BulkLike](),
 		)},
 		Responses: map[string]*huma.Response{"200": {
-			Description: "What was refused, and what was taken.", Content: one(reflect.TypeFor[social.BulkLine](), reflect.TypeFor[social.BulkDone]()),
+			Description: "The rejected lines and the final counts.", Content: one(reflect.TypeFor[social.BulkLine](), reflect.TypeFor[social.BulkDone]()),
 		}},
 		Errors: []int{http.StatusInsufficientStorage},
 	})
@@ -66,7 +71,7 @@ func (a *api) bulk(x *exchange) error {
 	}
 	source := query.Get("source")
 	if len(source) > maxSource {
-		return gateway.NewError(gateway.Invalid, "source", "must have at most 128 bytes")
+		return gateway.NewError(gateway.Invalid, "source", "must be at most 128 bytes")
 	}
 	var zone *time.Location
 	if name := query.Get("zone"); name != "" {

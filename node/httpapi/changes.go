@@ -42,13 +42,18 @@ type ChangeReader interface {
 
 const changesPath = "/v1/changes"
 
-const changesText = "Tells of everything that users do, as the state to which it led: `put` has an object that is new or has changed, and `delete` the id of one that is no more, which may be one that you were not told of. " +
-	"Objects have the JSON that the API shows elsewhere: `user` a User, `post` a Post without counts, viewer, entities, reply_to_author and the posts that it embeds (a poll has its votes, and each vote sends the post again), `follow`, `friend`, `block` and `mute` a Tie, `like` and `repost` a Reaction, `list` an OwnedList and `list_member` a Listing. Passwords, tokens and keys are never among them.\n\n" +
-	"The lines are server-sent events or, with `Accept: application/x-ndjson`, one JSON object each; a WebSocket has a frame for each.\n\n" +
-	"Send the last `cursor` as `after`, to any node, to go on where you were: also after nodes have failed, joined or left, and after a restore. Nothing is left out; the last lines may come again. " +
-	"After a pause of more than a day, or of very many changes, a part of the data comes anew: `reset` names its Span. Forget what you have of it; what there is of it follows.\n\n" +
-	"What happened to an account comes in its order, and an object never after a newer state of it. There is no order between accounts. Several changes of an object may come as one. " +
-	"`mark` comes when you have everything, every 15 s when nothing happens, and every second while you are behind. A client that reads nothing for 30 s is disconnected, and so is one whose key expires or is revoked."
+const changesText = "Streams every change that users make. `put` carries the current state of a new or changed object. `delete` carries the ID of a " +
+	"deleted object, which you may never have received. Objects have the same JSON as elsewhere in the API: `user` is a User; `post` " +
+	"is a Post without counts, viewer, entities, reply_to_author and embedded posts (polls include their totals, and each vote sends " +
+	"the post again); `follow`, `friend`, `block` and `mute` are a Tie; `like` and `repost` are a Reaction; `list` is an OwnedList; " +
+	"and `list_member` is a Listing. Passwords, tokens and keys are never included.\n\n" +
+	"Changes are sent as server-sent events, as JSON lines with `Accept: application/x-ndjson`, or as one WebSocket frame each.\n\n" +
+	"To resume, send the last `cursor` as `after`, to any node. This also works after nodes fail, join or leave, and after a restore. " +
+	"Nothing is skipped, but recent lines can be repeated. If you fall behind by more than a day, or by very many changes, part of the " +
+	"data is sent again: `reset` names the affected Span. Discard your copy of that span; its current contents follow.\n\n" +
+	"One account's changes arrive in order, and an older state of an object never follows a newer one. There is no order between " +
+	"accounts. Several changes to an object can arrive as one. `mark` is sent when you have caught up, every 15 s while idle, and " +
+	"every second while you are behind. A client is disconnected if it reads nothing for 30 s, or if its key expires or is revoked."
 
 // changeRoutes registers the change feed. Like the stream, it bypasses huma, the timeout of
 // requests and the concurrency limit.
@@ -63,18 +68,19 @@ func (a *api) changeRoutes() {
 	line := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Change](), true, "")
 	a.stream(application, a.changes, huma.Operation{
 		OperationID: "changes", Method: http.MethodGet, Path: changesPath, Tags: []string{"changes"},
-		Summary: "Follow everything that users do", Description: changesText,
+		Summary: "Read the change feed", Description: changesText,
 		Parameters: []*huma.Param{
-			{Name: "after", In: "query", Schema: text, Description: "The last cursor that you have, or `beginning` for everything that there is, and then what happens. By default from now on."},
-			{Name: "types", In: "query", Schema: text, Description: "The types of objects, separated by commas: " + strings.Join(changes.Types(false), ", ") + ". By default all."},
-			{Name: "direct", In: "query", Schema: flag, Description: "Tell of direct posts, too."},
-			{Name: "group", In: "query", Schema: text, Description: "Share what happens with the other readers of this group, on any nodes: each gets the changes of some accounts. The group goes on where it has acknowledged what it got; `after` counts only where it has not."},
-			{Name: "until", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"now"}}, Description: "now: end when everything has been told that there is, with a `mark`."},
-			{Name: "brief", In: "query", Schema: flag, Description: "Leave out a cursor that is the same as in the line before. A cursor has some kilobytes."},
-			{Name: client.HeaderLastEventID, In: "header", Schema: text, Description: "The same as after, as browsers send it when they connect again."},
+			{Name: "after", In: "query", Schema: text, Description: "The last cursor that you received, or `beginning` for a snapshot of all data followed by live changes. Defaults to new changes only."},
+			{Name: "types", In: "query", Schema: text, Description: "Comma-separated object types: " + strings.Join(changes.Types(false), ", ") + ". Defaults to all."},
+			{Name: "direct", In: "query", Schema: flag, Description: "Include direct posts."},
+			{Name: "group", In: "query", Schema: text, Description: "Share the feed with the other consumers in this group, on any node. Each receives the " +
+				"changes of some accounts. The group resumes from its last acknowledged cursor; `after` applies only where there is none."},
+			{Name: "until", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"now"}}, Description: "now: stop with a `mark` once all existing changes have been sent."},
+			{Name: "brief", In: "query", Schema: flag, Description: "Omit a cursor that is the same as on the previous line. A cursor is several kilobytes."},
+			{Name: client.HeaderLastEventID, In: "header", Schema: text, Description: "The same as after. Browsers send it when they reconnect."},
 		},
 		Responses: map[string]*huma.Response{
-			"200": {Description: "Lines, until the client or the node closes the connection.", Content: map[string]*huma.MediaType{eventStream: {Schema: line}, ndjson: {Schema: line}}},
+			"200": {Description: "A stream of changes, open until the client or the node closes it.", Content: map[string]*huma.MediaType{eventStream: {Schema: line}, ndjson: {Schema: line}}},
 		},
 	})
 }
@@ -89,8 +95,9 @@ type acknowledgement struct {
 func (a *api) groupRoutes() {
 	register(a, application, huma.Operation{
 		OperationID: "acknowledge-changes", Method: http.MethodPost, Path: changesPath + "/groups/{name}", Tags: []string{"changes"}, DefaultStatus: http.StatusNoContent,
-		Summary:     "Remember that a group of readers has dealt with changes",
-		Description: "Readers of the group that connect later, to any node, go on behind them. Send the last cursor that you have dealt with, now and then. `beginning` makes the group begin anew.",
+		Summary: "Acknowledge changes for a consumer group",
+		Description: "Consumers of the group that connect later, to any node, resume after this cursor. Periodically send the last cursor that you have " +
+			"processed. Send `beginning` to restart the group from the start.",
 	}, func(ctx context.Context, in *acknowledgement) (*struct{}, error) {
 		return nil, a.Changes.Acknowledge(ctx, in.Name, in.Body.Cursor)
 	})
@@ -123,7 +130,7 @@ func readFollowed(r *http.Request) (f followed, _ error) {
 	case "now":
 		f.once = true
 	default:
-		return f, gateway.NewError(gateway.Invalid, "until", "must be now, or left out")
+		return f, gateway.NewError(gateway.Invalid, "until", "must be \"now\" or omitted")
 	}
 	return f, nil
 }
@@ -138,7 +145,7 @@ func (a *api) changes(x *exchange) error {
 	reader, err := a.Changes.Open(asked.after, asked.filter, asked.group)
 	switch {
 	case errors.Is(err, changes.ErrCursor):
-		return gateway.NewError(gateway.BadRequest, "after", "is no cursor of this feed; send the last one that you got, or beginning")
+		return gateway.NewError(gateway.BadRequest, "after", "is not a valid cursor for this feed; send the last cursor that you received, or \"beginning\"")
 	case errors.Is(err, changes.ErrDraining):
 		return store.ErrUnavailable
 	case err != nil:
@@ -181,7 +188,7 @@ func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) 
 			return err
 		}
 		if err := out.write(lines); err != nil {
-			x.api.Log.Debug("a reader of changes takes no more", "request", x.ID(), "error", err)
+			x.api.Log.Debug("change feed consumer stopped reading", "request", x.ID(), "error", err)
 			out.close("")
 			return nil
 		}

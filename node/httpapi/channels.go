@@ -29,8 +29,8 @@ func (a *api) privateChannelRoutes() {
 	tags := []string{"channels"}
 	register(a, account, huma.Operation{
 		OperationID: "create-channel", Method: http.MethodPost, Path: "/v1/channels", Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary:     "Make a private channel, which only its members read and write",
-		Description: "It is given a `name`. Use that to send and list messages, in streams and in webhooks, as with any channel.",
+		Summary:     "Create a private channel that only its members can read and write",
+		Description: "The response has a generated `name`. Use it like any other channel name, for messages, streams and webhooks.",
 	}, func(ctx context.Context, in *struct {
 		Repeatable
 		Body client.NewChannel
@@ -38,19 +38,19 @@ func (a *api) privateChannelRoutes() {
 		return with(a.Channels.NewChannel(ctx, viewer(ctx), in.Body.Title, in.Key))
 	})
 	register(a, account, huma.Operation{
-		OperationID: "list-channels", Method: http.MethodGet, Path: "/v1/channels", Tags: tags, Summary: "List the private channels that you are in",
+		OperationID: "list-channels", Method: http.MethodGet, Path: "/v1/channels", Tags: tags, Summary: "List the private channels that you belong to",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.Channel], error) {
 		return whole(a.Channels.Channels(ctx, viewer(ctx)))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-channel", Method: http.MethodDelete, Path: "/v1/channels/{channel}", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Delete your private channel with its messages",
+		Summary: "Delete your private channel and its messages",
 	}, func(ctx context.Context, in *ChannelInput) (*struct{}, error) {
 		return nil, a.Channels.DeleteChannel(ctx, viewer(ctx), in.Channel)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "list-channel-members", Method: http.MethodGet, Path: "/v1/channels/{channel}/members", Tags: tags,
-		Summary: "List the members of a private channel that you are in",
+		Summary: "List the members of a private channel that you belong to",
 	}, func(ctx context.Context, in *struct {
 		ChannelInput
 		Paging
@@ -67,6 +67,6 @@ func (a *api) privateChannelRoutes() {
 			return nil, do(ctx, viewer(ctx), in.Channel, in.User)
 		})
 	}
-	member("add-channel-member", http.MethodPut, "Add a member to your private channel; it reads earlier messages, too", a.Channels.AddMember)
+	member("add-channel-member", http.MethodPut, "Add a member to your private channel, with access to earlier messages", a.Channels.AddMember)
 	member("remove-channel-member", http.MethodDelete, "Leave a private channel, or remove a member from yours", a.Channels.RemoveMember)
 }

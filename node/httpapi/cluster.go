@@ -53,8 +53,8 @@ func (a *api) clusterRoutes() {
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "list-partitions", Method: http.MethodGet, Path: "/v1/cluster/partitions", Tags: tags,
-		Summary:     "List all partitions with their owners, and what this node holds of them",
-		Description: "How much is held, the log and the digests are shown only with the operator token: they change with every write.",
+		Summary:     "List all partitions, their owners, and this node's replicas",
+		Description: "Sizes, log lengths and digests require the operator token, because they reveal write activity.",
 		Security:    forOperatorsMore,
 	}, func(ctx context.Context, in *struct {
 		Digest bool `query:"digest" doc:"Include a digest of each local partition's rows, which reads all of them."`
@@ -70,8 +70,8 @@ func (a *api) clusterRoutes() {
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "get-health", Method: http.MethodGet, Path: "/v1/cluster/health", Tags: tags,
-		Summary:     "Show the problems of this node, and what to do about them",
-		Description: "How much of each partition has been transferred is shown only with the operator token.",
+		Summary:     "Show this node's problems and how to fix them",
+		Description: "Transfer progress for each partition requires the operator token.",
 		Security:    forOperatorsMore,
 	}, func(ctx context.Context, _ *struct{}) (*healthReply, error) {
 		h := a.Cluster.Health(ctx)
@@ -84,9 +84,9 @@ func (a *api) clusterRoutes() {
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "locate", Method: http.MethodGet, Path: "/v1/cluster/locate", Tags: tags,
-		Summary: "Show which nodes store an id, an @name or a key",
+		Summary: "Show which nodes store an ID, an @name or a key",
 	}, func(ctx context.Context, in *struct {
-		Key string `query:"key" required:"true" minLength:"1" maxLength:"512" doc:"An id, an @name or any other key."`
+		Key string `query:"key" required:"true" minLength:"1" maxLength:"512" doc:"An ID, an @name or any other key."`
 	}) (*locateReply, error) {
 		l, err := a.Cluster.Locate(ctx, in.Key)
 		return &locateReply{l}, err
@@ -143,12 +143,12 @@ func (a *api) inspectRoutes() {
 	})
 	register(a, audience, huma.Operation{
 		OperationID: "explain", Method: http.MethodGet, Path: "/v1/cluster/explain/{id}", Tags: tags,
-		Summary: "Show what each node has stored for an id, and why",
-		Description: "The operator token shows everything, texts and passwords only as size and digest. " +
-			"Without it, what you may not see is as if it had never been, and writes come without their time, size and digest. " +
-			"`POST:READER` explains a post's entry in a reader's home timeline, `FOLLOWER:FOLLOWEE` a follow.",
+		Summary: "Show what each node has stored for an ID, and why",
+		Description: "With the operator token, everything is shown, with text and passwords reduced to size and digest. Without it, data that you cannot see " +
+			"is omitted, as are the time, size and digest of writes. `POST:READER` explains a post's entry in a reader's home timeline, and " +
+			"`FOLLOWER:FOLLOWEE` explains a follow.",
 	}, func(ctx context.Context, in *struct {
-		ID string `path:"id" maxLength:"128" doc:"The id of a user or post, an @name, or a pair joined by a colon: POST:READER, FOLLOWER:FOLLOWEE."`
+		ID string `path:"id" maxLength:"128" doc:"The ID of a user or post, an @name, or a pair joined by a colon: POST:READER, FOLLOWER:FOLLOWEE."`
 	}) (*explainReply, error) {
 		if exchangeOf(ctx).IsOperator() {
 			e, err := a.Inspector.Explain(ctx, in.ID)
@@ -181,14 +181,14 @@ func (a *api) operateRoutes() {
 
 		DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusConflict},
 	}, func(ctx context.Context, in *struct {
-		Node string `path:"node" maxLength:"128" doc:"The node's id, or its short id if that is unique."`
+		Node string `path:"node" maxLength:"128" doc:"The node's ID, or its short ID if that is unique."`
 	}) (*departureReply, error) {
 		d, err := a.Cluster.Forget(ctx, in.Node)
 		return &departureReply{d}, err
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "repair", Method: http.MethodPost, Path: "/v1/cluster/repair", Tags: tags,
-		Summary:       "Compare this node's data with all others now, and copy what differs",
+		Summary:       "Run anti-entropy now: compare this node's data with its peers and copy what differs",
 		DefaultStatus: http.StatusAccepted,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
 		return nil, a.Cluster.Repair(ctx)
@@ -204,8 +204,8 @@ type (
 func (a *api) overviewRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "get-status", Method: http.MethodGet, Path: "/v1/cluster/status", Tags: []string{"cluster"},
-		Summary:     "Show the state and the problems of the whole cluster, as far as they are for everybody",
-		Description: "Like the overview, without links, settings, hot keys and what each partition holds. An answer may be a second old.",
+		Summary:     "Show the public summary of the cluster's state and problems",
+		Description: "Like the overview, without links, settings, hot keys and partition contents. The response can be up to a second old.",
 	}, func(ctx context.Context, _ *struct{}) (*overviewReply, error) {
 		o, err := a.Inspector.Status(ctx)
 		return &overviewReply{o}, err
@@ -224,7 +224,7 @@ func (a *api) overviewRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "get-history", Method: http.MethodGet, Path: "/v1/cluster/history", Tags: []string{"cluster"},
 		Summary:     "Show the load of all nodes over the past hour, day or week",
-		Description: "Each node remembers its own, and that of two others for when they do not answer.",
+		Description: "Each node stores its own history and that of two peers, in case they are unreachable.",
 	}, func(ctx context.Context, in *struct {
 		Span  string    `query:"span" enum:"1h,24h,7d" default:"1h" doc:"The period: an hour in steps of 10 seconds, a day in steps of 2 minutes, or a week in steps of 15 minutes."`
 		After time.Time `query:"after" doc:"Only steps that ended later than this."`
@@ -233,8 +233,8 @@ func (a *api) overviewRoutes() {
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "list-events", Method: http.MethodGet, Path: "/v1/cluster/events", Tags: []string{"cluster"},
-		Summary:     "List what the nodes saw happen: nodes that joined, left or stopped answering, splits, and problems",
-		Description: "The latest first. Each node remembers its latest 200 events; several may have seen the same.",
+		Summary:     "List cluster events: nodes joining, leaving or failing, network splits, and other problems",
+		Description: "Newest first. Each node keeps its latest 200 events, and several nodes can report the same event.",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[client.Event], error) {
 		return page(social.Page[client.Event]{Items: a.Inspector.Events(ctx)}, nil)
 	})
@@ -250,8 +250,8 @@ func (a *api) planRoutes() {
 		Security:    forOperatorsMore,
 		Errors:      []int{http.StatusNotFound},
 	}, func(ctx context.Context, in *struct {
-		Add    []string `query:"add,explode" maxItems:"100" doc:"WEIGHT or WEIGHT:ZONE of a node to add; 100 is an ordinary weight." example:"100:rack1"`
-		Remove []string `query:"remove,explode" maxItems:"100" doc:"The id or short id of a node to remove."`
+		Add    []string `query:"add,explode" maxItems:"100" doc:"WEIGHT or WEIGHT:ZONE of a node to add. The default weight is 100." example:"100:rack1"`
+		Remove []string `query:"remove,explode" maxItems:"100" doc:"The ID or short ID of a node to remove."`
 		Weight []string `query:"weight,explode" maxItems:"100" doc:"NODE:WEIGHT sets a new weight."`
 		Zone   []string `query:"zone,explode" maxItems:"100" doc:"NODE:ZONE sets a new zone; empty for none."`
 	}) (*planReply, error) {

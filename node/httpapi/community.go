@@ -35,7 +35,7 @@ func (a *api) communityRoutes() {
 		OperationID: "set-community-picture", Method: http.MethodPut, Path: communityPicturePath, Tags: tags, Errors: refused,
 		Summary:     "Upload the community's picture, as an admin",
 		Description: "Send the bytes of a picture, or a form with the part `file`.",
-		RequestBody: &huma.RequestBody{Required: true, Description: "The picture.", Content: map[string]*huma.MediaType{
+		RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{
 			"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
 		}},
 		Responses: map[string]*huma.Response{"200": {Description: "The community.", Content: map[string]*huma.MediaType{"application/json": {Schema: community}}}},

@@ -24,14 +24,15 @@ func (a *api) contentRoutes() {
 		a.stream(audience, func(x *exchange) error { return a.loadFile(x, name == "preview") }, huma.Operation{
 			OperationID: id, Method: http.MethodGet, Path: "/v1/media/{id}/" + name, Tags: []string{"media"},
 			Summary: summary,
-			Description: "Needs no token, so that pages can show it: whoever has the URL can load the file, until it is deleted. Caches may keep it for an hour, shared ones only if it is in a public post or a profile. " +
-				"With a moderator's token, the files of a suspended account load too, and deleted ones while a report on their post is open.",
+			Description: "No token is needed, so that web pages can embed the file: anyone with the URL can download it until it is deleted. Caches may keep it " +
+				"for an hour; shared caches only if it belongs to a public post or a profile. With a moderator's token, you can also download the " +
+				"files of suspended accounts, and deleted files while a report on their post is open.",
 			Parameters: []*huma.Param{mediaID()},
 			Responses:  map[string]*huma.Response{"200": {Description: "The file.", Content: types}},
 		})
 	}
-	file("get-media-original", "original", "Load a picture, video or sound")
-	file("get-media-preview", "preview", "Load the preview of a picture or video")
+	file("get-media-original", "original", "Download an image, video or audio file")
+	file("get-media-preview", "preview", "Download the preview of an image or video")
 }
 
 // Cache-Control of files. The lifetime bounds how long caches serve one that was deleted or hidden;

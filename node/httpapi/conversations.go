@@ -21,16 +21,17 @@ type Conversations interface {
 
 // ConversationInput names a conversation, in the path.
 type ConversationInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of one of your conversations."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of one of your conversations."`
 }
 
 func (a *api) conversationRoutes() {
 	tags := []string{"conversations"}
 	register(a, account, replies[client.ConversationPage](a, huma.Operation{
 		OperationID: "list-conversations", Method: http.MethodGet, Path: "/v1/conversations", Tags: tags,
-		Summary: "List your conversations, those with the newest posts first",
-		Description: "A conversation is all that the same people write to one another in direct posts. To write in one, reply to its last post with a direct post " +
-			"that names its people in `to`; without `to`, everyone whom the text mentions reads it too. Conversations are found among your newest 10,000 direct posts.",
+		Summary: "List your conversations, most recently active first",
+		Description: "A conversation is all direct posts among the same participants. To continue one, reply to its last post with a direct post that lists " +
+			"the participants in `to`. Without `to`, everyone mentioned in the text can read it too. Only your newest 10,000 direct posts are " +
+			"considered.",
 	}), func(ctx context.Context, in *Paging) (*rawReply, error) {
 		p, err := a.Conversations.List(ctx, viewer(ctx), in.cut())
 		if err != nil {
@@ -52,7 +53,7 @@ func (a *api) conversationRoutes() {
 		Summary: "Mark a conversation as read on all your devices", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
 		ConversationInput
-		UpTo string `query:"up_to" maxLength:"64" doc:"The id of the last post that you have read. By default the newest."`
+		UpTo string `query:"up_to" maxLength:"64" doc:"The ID of the last post that you have read. Defaults to the newest."`
 	}) (*struct{}, error) {
 		return nil, a.Conversations.Read(ctx, viewer(ctx), in.ID, in.UpTo)
 	})

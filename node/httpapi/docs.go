@@ -28,7 +28,7 @@ const docsPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; bas
 // docsRoutes registers the page that shows the OpenAPI document.
 func (a *api) docsRoutes() {
 	page := sync.OnceValues(a.renderDocs)
-	a.plain("/docs", "The OpenAPI document as a page to read", "text/html", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	a.plain("/docs", "The API reference as a web page", "text/html", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		html, err := page()
 		if err != nil {
 			panic(err) // the declarations that the page is made of are constant
@@ -177,11 +177,11 @@ func docsAccess(op *huma.Operation) string {
 		case len(need) == 0 && len(op.Security) == 1:
 			return "Anyone."
 		case len(need) == 0:
-			return "Anyone; an account's token shows what that account may see."
+			return "Public. With a token, the response includes what that account can see."
 		case need["operator"] != nil:
-			return "Needs the operator token."
+			return "Requires the operator token."
 		case need["account"] != nil:
-			return "Needs the token of an account."
+			return "Requires an account's token."
 		}
 	}
 	panic("who may call " + op.OperationID + " is not declared")

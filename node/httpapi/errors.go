@@ -94,7 +94,7 @@ func problemError(e *huma.ErrorDetail) client.ProblemError {
 	}
 	message := e.Message
 	if strings.HasPrefix(message, "invalid date/time") {
-		message = "expected a date and time of RFC 3339, such as 2026-01-31T15:04:05Z"
+		message = "expected an RFC 3339 date and time, such as 2026-01-31T15:04:05Z"
 	}
 	return client.ProblemError{Location: location, Message: message}
 }

@@ -31,7 +31,7 @@ func (a *api) eventSchema() *huma.Schema {
 	schemas := a.huma.OpenAPI().Components.Schemas
 	text := &huma.Schema{Type: huma.TypeString}
 	all := &huma.Schema{
-		Description:   "An event, as a WebSocket has it. Server-sent events have `id` and `event` in lines of their own, and `channel` and `user` in the data.",
+		Description:   "An event as sent over a WebSocket. In server-sent events, `id` and `event` are separate lines, and `channel` and `user` are in the data.",
 		Discriminator: &huma.Discriminator{PropertyName: "event", Mapping: map[string]string{}},
 	}
 	for _, e := range streamed {
@@ -39,10 +39,10 @@ func (a *api) eventSchema() *huma.Schema {
 		schemas.Map()[e.schema] = &huma.Schema{
 			Type: huma.TypeObject, Required: []string{"event", "data"},
 			Properties: map[string]*huma.Schema{
-				"id":      {Type: huma.TypeString, Description: "The place in the stream, to resume after it."},
+				"id":      {Type: huma.TypeString, Description: "The position in the stream. Use it to resume after this event."},
 				"event":   {Type: huma.TypeString, Enum: []any{string(e.kind)}},
 				"channel": text,
-				"user":    {Type: huma.TypeString, Description: "The id of the account for which the event is. Absent without a token."},
+				"user":    {Type: huma.TypeString, Description: "The ID of the account that the event is for. Absent without a token."},
 				"data":    schemas.Schema(e.data, true, ""),
 			},
 		}

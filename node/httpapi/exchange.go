@@ -104,7 +104,7 @@ func (x *exchange) checkBody() error {
 		return nil
 	}
 	if !isText(body) {
-		return gateway.NewError(gateway.BadRequest, badField(body), "is not valid UTF-8, or has half of a surrogate pair")
+		return gateway.NewError(gateway.BadRequest, badField(body), "is not valid UTF-8, or contains an unpaired surrogate")
 	}
 	switch kind, _, _ := mime.ParseMediaType(x.r.Header.Get("Content-Type")); kind {
 	case "application/json", // in any spelling

@@ -24,13 +24,14 @@ func (a *api) exportRoutes() {
 	line := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Change](), true, "")
 	a.stream(operator, a.export, huma.Operation{
 		OperationID: "export-partition", Method: http.MethodGet, Path: exportPath, Tags: []string{"changes"},
-		Summary: "Stream everything that users made in a partition",
-		Description: "One object a line, as the change feed has them, all of one moment: everything of an account lies in one partition, and is in accord. The last line is a `mark`; a stream without it is incomplete. " +
-			"503 when this node does not own the partition or has not caught up with it. `grapevine export` writes these streams to files for analysis.",
+		Summary: "Export the user data of one partition",
+		Description: "One object per line, in the change feed's format. This is a consistent snapshot, and all of an account's data is in one partition. The " +
+			"last line is a `mark`; a stream without it is incomplete. Returns 503 if this node does not own the partition or has not caught " +
+			"up. `grapevine export` writes these streams to files for analysis.",
 		Parameters: []*huma.Param{
 			{Name: "partition", In: "query", Required: true, Schema: &huma.Schema{Type: huma.TypeInteger}},
-			{Name: "since", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Format: "date-time"}, Description: "Only what was made or changed since then."},
-			{Name: "direct", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "Direct posts, too."},
+			{Name: "since", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Format: "date-time"}, Description: "Only objects created or changed since this time."},
+			{Name: "direct", In: "query", Schema: &huma.Schema{Type: huma.TypeBoolean}, Description: "Include direct posts."},
 		},
 		Responses: map[string]*huma.Response{"200": {Description: "Objects.", Content: map[string]*huma.MediaType{ndjson: {Schema: line}}}},
 	})
@@ -40,12 +41,12 @@ func (a *api) export(x *exchange) error {
 	query := x.r.URL.Query()
 	p, err := strconv.ParseUint(query.Get("partition"), 10, 16)
 	if err != nil {
-		return gateway.NewError(gateway.Invalid, "partition", "must be the id of a partition")
+		return gateway.NewError(gateway.Invalid, "partition", "must be a partition ID")
 	}
 	var since time.Time
 	if s := query.Get("since"); s != "" {
 		if since, err = time.Parse(time.RFC3339, s); err != nil {
-			return gateway.NewError(gateway.Invalid, "since", "must be a date and time of RFC 3339, such as 2026-01-31T15:04:05Z")
+			return gateway.NewError(gateway.Invalid, "since", "must be an RFC 3339 date and time, such as 2026-01-31T15:04:05Z")
 		}
 	}
 	direct, err := readBool(query, "direct")

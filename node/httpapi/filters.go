@@ -20,7 +20,7 @@ type Filters interface {
 
 // ContentFilterInput names one of an account's filters, in the path.
 type ContentFilterInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of one of your filters."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of one of your filters."`
 }
 
 func (a *api) filterRoutes() {

@@ -13,7 +13,7 @@ import (
 // PairInput names two accounts, in the path.
 type PairInput struct {
 	UserInput
-	Other string `path:"other" maxLength:"64" doc:"A user id, an @name, or me."`
+	Other string `path:"other" maxLength:"64" doc:"A user ID, an @name, or me."`
 }
 
 // RelationInput is the input of lists that belong to an account.
@@ -24,17 +24,17 @@ type RelationInput struct {
 
 func (a *api) followRoutes() {
 	tags := []string{"follows"}
-	a.act(http.MethodPut, "follow", "following", tags, "Follow an account or, if it is locked, ask to", a.Graph.Follow)
+	a.act(http.MethodPut, "follow", "following", tags, "Follow an account, or send a follow request if it is locked", a.Graph.Follow)
 	a.act(http.MethodDelete, "unfollow", "following", tags, "Unfollow an account, or withdraw your request", a.Graph.Unfollow)
-	a.privateRelation("follow-requests", tags, "List who asks to follow you", a.Graph.FollowRequests)
-	a.act(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a request to follow you", a.Graph.Approve)
-	a.act(http.MethodDelete, "decline-follower", "follow-requests", tags, "Decline a request to follow you", a.Graph.Decline)
-	a.act(http.MethodDelete, "remove-follower", "followers", tags, "Remove a follower, who is not told", a.Graph.RemoveFollower)
-	a.relation("following", tags, "List whom an account follows", a.Graph.Following)
-	a.relation("followers", tags, "List who follows an account", a.Graph.Followers)
+	a.privateRelation("follow-requests", tags, "List your pending follow requests", a.Graph.FollowRequests)
+	a.act(http.MethodPut, "approve-follower", "follow-requests", tags, "Approve a follow request", a.Graph.Approve)
+	a.act(http.MethodDelete, "decline-follower", "follow-requests", tags, "Decline a follow request", a.Graph.Decline)
+	a.act(http.MethodDelete, "remove-follower", "followers", tags, "Remove a follower without notifying them", a.Graph.RemoveFollower)
+	a.relation("following", tags, "List the accounts that an account follows", a.Graph.Following)
+	a.relation("followers", tags, "List an account's followers", a.Graph.Followers)
 	register(a, visitor, huma.Operation{
 		OperationID: "list-mutuals", Method: http.MethodGet, Path: "/v1/users/{user}/mutuals/{other}", Tags: tags,
-		Summary: "List the accounts that follow both of two accounts",
+		Summary: "List the followers that two accounts have in common",
 	}, func(ctx context.Context, in *struct {
 		PairInput
 		Paging
@@ -43,15 +43,15 @@ func (a *api) followRoutes() {
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "list-suggestions", Method: http.MethodGet, Path: "/v1/users/{user}/suggestions", Tags: tags,
-		Summary:     "List accounts that an account may want to follow, and why",
-		Description: "Accounts followed by those that the account follows, the most common first. Your own suggestions leave out accounts that you block or mute, or that block you.",
+		Summary:     "List follow suggestions for an account, with reasons",
+		Description: "Suggests accounts followed by the accounts that this one follows, most common first. Your own suggestions exclude accounts that you block or mute, or that block you.",
 	}, func(ctx context.Context, in *RelationInput) (*pageReply[social.Suggestion], error) {
 		return page(a.Graph.Suggestions(ctx, viewer(ctx), in.User, in.cut()))
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "get-path", Method: http.MethodGet, Path: "/v1/users/{user}/path/{other}", Tags: tags,
 		Summary:     "Find a shortest chain of follows between two accounts",
-		Description: "At most 6 follows long. 404 when there is none within the limits of the search, which the detail names.",
+		Description: "The chain has at most 6 follows. Returns 404 if none is found within the search limits, which `detail` states.",
 	}, a.path)
 }
 
@@ -97,7 +97,7 @@ func (a *api) privateRelation(name string, tags []string, summary string, list f
 
 func (a *api) friendRoutes() {
 	tags := []string{"friends"}
-	a.relation("friends", tags, "List an account's friends: who agreed to be, and who follows it and is followed", a.Graph.Friends)
+	a.relation("friends", tags, "List an account's friends: accepted friend requests and mutual follows", a.Graph.Friends)
 	register(a, account, huma.Operation{
 		OperationID: "befriend", Method: http.MethodPost, Path: "/v1/users/{user}/friends", Tags: tags,
 		Summary: "Send a friend request, or accept one", DefaultStatus: http.StatusCreated,
@@ -115,14 +115,14 @@ func (a *api) friendRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "get-relation", Method: http.MethodGet, Path: "/v1/users/{user}/relations/{other}", Tags: tags,
-		Summary: "Get the relations between your account and another", Errors: []int{http.StatusForbidden},
+		Summary: "Get your relationship with another account", Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *PairInput) (*relationReply, error) {
 		r, err := a.Graph.Relation(ctx, viewer(ctx), in.User, in.Other)
 		return &relationReply{r}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "list-relations", Method: http.MethodGet, Path: "/v1/users/relations", Tags: tags,
-		Summary: "Get the relations between your account and several others, for a list of follow buttons",
+		Summary: "Get your relationships with several accounts",
 	}, func(ctx context.Context, _ *AccountIDs) (*pageReply[social.Related], error) {
 		ids, _, err := accountIDs(ctx)
 		if err != nil || len(ids) == 0 {
@@ -148,22 +148,22 @@ func (a *api) befriend(ctx context.Context, in *struct {
 
 func (a *api) blockRoutes() {
 	tags := []string{"blocks"}
-	a.act(http.MethodPut, "block", "blocks", tags, "Block an account: end follows and friendship with it; neither sees the other's posts", a.Graph.Block)
-	a.act(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; what the block ended stays ended", a.Graph.Unblock)
-	a.act(http.MethodPut, "mute", "mutes", tags, "Mute an account: what it does leaves your timelines, notifications, searches and streams, and the replies under posts", a.Graph.Mute)
+	a.act(http.MethodPut, "block", "blocks", tags, "Block an account: remove follows and friendship, and hide each other's posts", a.Graph.Block)
+	a.act(http.MethodDelete, "unblock", "blocks", tags, "Unblock an account; follows and friendship are not restored", a.Graph.Unblock)
+	a.act(http.MethodPut, "mute", "mutes", tags, "Mute an account: hide it from your timelines, notifications, searches, streams and threads", a.Graph.Mute)
 	a.act(http.MethodDelete, "unmute", "mutes", tags, "Unmute an account", a.Graph.Unmute)
-	a.privateRelation("blocks", tags, "List whom you block", a.Graph.Blocks)
-	a.privateRelation("mutes", tags, "List whom you mute", a.Graph.Mutes)
+	a.privateRelation("blocks", tags, "List the accounts that you block", a.Graph.Blocks)
+	a.privateRelation("mutes", tags, "List the accounts that you mute", a.Graph.Mutes)
 	register(a, account, huma.Operation{
 		OperationID: "get-muted-words", Method: http.MethodGet, Path: "/v1/users/{user}/muted-words", Tags: tags,
-		Summary: "Get the words that you mute", Errors: []int{http.StatusForbidden},
+		Summary: "Get your muted words", Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[client.MutedWords], error) {
 		words, err := a.Users.MutedWords(ctx, viewer(ctx), in.User)
 		return with(client.MutedWords{Words: words}, err)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "mute-words", Method: http.MethodPut, Path: "/v1/users/{user}/muted-words", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Set the words that you mute: posts that have or quote them leave your timelines, searches, notifications and streams, and the replies under posts",
+		Summary: "Set your muted words: hide posts that contain or quote them from your timelines, searches, notifications, streams and threads",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Body client.MutedWords

@@ -172,10 +172,10 @@ func (a *api) noRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	x, allowed := exchangeOf(r.Context()), strings.Join(a.methods(r), ", ")
 	if allowed == "" {
-		x.Fail(gateway.NewError(gateway.NotFound, "", "there is no such path; /openapi.json lists them"))
+		x.Fail(gateway.NewError(gateway.NotFound, "", "no such path; /openapi.json lists all paths"))
 	} else if !x.Preflight(allowed) {
 		x.Header().Set("Allow", allowed)
-		x.Fail(gateway.NewError(gateway.WrongMethod, "", "this path takes "+allowed))
+		x.Fail(gateway.NewError(gateway.WrongMethod, "", "this path allows "+allowed))
 	}
 }
 

@@ -23,8 +23,9 @@ func (a *api) insightRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "get-insights", Method: http.MethodGet, Path: "/v1/cluster/insights", Tags: []string{"cluster"},
 		Summary: "Count sign-ups, active accounts, posts and follows by day, week or month",
-		Description: "With the retention of newcomers, and the busiest hashtags and languages. What was deleted counts no more; posts of an import count when they were written. " +
-			"Nodes read all that accounts did, beside their other work. `coverage` tells how many partitions the figures are of; while some are still being counted, ask again.",
+		Description: "Also returns the retention of new accounts and the top hashtags and languages. Deleted data is not counted, and imported posts count " +
+			"at their original time. Nodes compute the figures in the background. `coverage` says how many partitions are included; if some " +
+			"are still being counted, try again later.",
 	}, func(ctx context.Context, in *struct {
 		By string `query:"by" enum:"day,week,month" default:"day"`
 	}) (*insightsReply, error) {

@@ -48,23 +48,23 @@ type Jobs interface {
 
 // QueueInput names a queue, in the path.
 type QueueInput struct {
-	Queue string `path:"queue" maxLength:"64" doc:"The name of one of your queues: 1 to 64 of a-z, A-Z, 0-9, point, - and _. The first job makes it. Names that begin with grapevine. are for what the cluster does itself."`
+	Queue string `path:"queue" maxLength:"64" doc:"The name of one of your queues: 1 to 64 characters from a-z, A-Z, 0-9, period, - and _. A queue is created with its first job. Names that start with \"grapevine.\" are reserved."`
 }
 
 // OnceInput is the Idempotency-Key of a request that makes jobs.
 type OnceInput struct {
-	Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the job that the first one made, in whatever state it is. Keys are kept for at least two days."`
+	Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original job in its current state. Keys are kept for at least two days."`
 }
 
 // JobInput names a job, in the path.
 type JobInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of one of your jobs."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of one of your jobs."`
 }
 
 // ScheduleInput names a schedule of a queue, in the path.
 type ScheduleInput struct {
 	QueueInput
-	Name string `path:"name" maxLength:"64" doc:"The name of a schedule of the queue, like that of a queue."`
+	Name string `path:"name" maxLength:"64" doc:"The name of a schedule. The same rules apply as for queue names."`
 }
 
 type (
@@ -84,9 +84,10 @@ const (
 	queuesPath = "/v1/queues/"
 	leaseEnd   = "/lease"
 
-	jobHelp = "A job that was accepted runs at least once, whatever node fails. A worker leases it, does it, and completes it; it returns to its queue if the worker fails it, or lets the lease run out. " +
-		"Failed jobs wait longer each time: 1 s, three times as long after each further attempt, at most 6 h. After its last attempt a job is dead, and can be sent again for 30 days. Done ones are kept for a day, the latest 10,000 of a queue. " +
-		"A job may run twice: a worker can be cut off before it completes it, and if the network splits, both sides may lease it. "
+	jobHelp = "An accepted job runs at least once, even if nodes fail. A worker leases the job, does the work, and completes it. If the worker fails it " +
+		"or the lease expires, it is retried with exponential backoff: 1 s, tripling after each attempt, up to 6 h. After its last attempt " +
+		"a job is dead, and can be retried manually for 30 days. The latest 10,000 completed jobs of a queue are kept for a day. A job can " +
+		"run twice: a worker can lose its connection before completing it, and both sides of a network split can lease it. "
 )
 
 // isLease reports whether a request waits for jobs, as long as its client wants.
@@ -98,8 +99,8 @@ func (a *api) jobRoutes() {
 	tags := []string{"jobs"}
 	register(a, account, huma.Operation{
 		OperationID: "add-job", Method: http.MethodPost, Path: queuesPath + "{queue}/jobs", Tags: tags,
-		Summary: "Put a job into a queue", DefaultStatus: http.StatusCreated,
-		Description: jobHelp + "An account has at most 100 queues (409), and a queue 1,000,000 waiting jobs (503).",
+		Summary: "Add a job to a queue", DefaultStatus: http.StatusCreated,
+		Description: jobHelp + "An account can have at most 100 queues (409), and a queue at most 1,000,000 waiting jobs (503).",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		OnceInput
@@ -110,8 +111,8 @@ func (a *api) jobRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "add-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}/batches", Tags: tags,
-		Summary: "Put a batch of jobs into a queue", DefaultStatus: http.StatusCreated,
-		Description: "All jobs are added, or none. `items` has a job for each, in the same order; those that share a `key` are the same job.",
+		Summary: "Add a batch of jobs to a queue", DefaultStatus: http.StatusCreated,
+		Description: "All jobs are added, or none. `items` lists them in request order. Entries with the same `key` become one job.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		OnceInput
@@ -125,9 +126,9 @@ func (a *api) jobRoutes() {
 	})
 	register(a, worker, huma.Operation{
 		OperationID: "lease-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}" + leaseEnd, Tags: tags,
-		Summary: "Get jobs to do, and wait for them",
-		Description: "Returns as soon as there is a job, and may return fewer than `max`. After `wait` seconds without one, `items` is empty: ask again. " +
-			"At most 10,000 jobs of a queue are leased at once.",
+		Summary: "Lease jobs, waiting for them if necessary",
+		Description: "Returns as soon as a job is available, possibly with fewer than `max`. If there is none after `wait` seconds, `items` is empty; try " +
+			"again. At most 10,000 jobs of a queue can be leased at once.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		Body client.LeaseJobs
@@ -140,8 +141,8 @@ func (a *api) jobRoutes() {
 	})
 	register(a, worker, huma.Operation{
 		OperationID: "complete-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/complete", Tags: tags,
-		Summary:     "Say that a leased job is done",
-		Description: "409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
+		Summary:     "Complete a leased job",
+		Description: "Returns 409 if the lease has expired and the job is back in its queue. The request is safe to repeat.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
 		Body client.CompleteJob
@@ -151,8 +152,9 @@ func (a *api) jobRoutes() {
 	})
 	register(a, worker, huma.Operation{
 		OperationID: "fail-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/fail", Tags: tags,
-		Summary:     "Say that an attempt at a leased job failed",
-		Description: "The job is due again after a pause or, after its last attempt or with `no_retry`, dead. Its `errors` keep what went wrong. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
+		Summary: "Fail a leased job",
+		Description: "The job is retried after a delay. After its last attempt, or with `no_retry`, it is dead. The error is added to its `errors`. Returns " +
+			"409 if the lease has expired and the job is back in its queue. The request is safe to repeat.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
 		Body client.FailJob
@@ -171,8 +173,8 @@ func (a *api) jobRoutes() {
 	})
 	register(a, worker, huma.Operation{
 		OperationID: "snooze-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/snooze", Tags: tags,
-		Summary:     "Put a leased job off, without using an attempt",
-		Description: "The job is due again after `seconds`. 409 says that the lease has ended: the job went back to its queue. It is safe to repeat the request.",
+		Summary:     "Postpone a leased job without using an attempt",
+		Description: "The job is due again after `seconds`. Returns 409 if the lease has expired and the job is back in its queue. The request is safe to repeat.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
 		Body client.SnoozeJob
@@ -182,8 +184,8 @@ func (a *api) jobRoutes() {
 	})
 	register(a, worker, huma.Operation{
 		OperationID: "extend-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/extend", Tags: tags,
-		Summary:     "Keep a leased job for longer",
-		Description: "The lease then ends `seconds` from now. 409 says that it has ended: the job went back to its queue.",
+		Summary:     "Extend a job's lease",
+		Description: "The lease then expires `seconds` from now. Returns 409 if it has already expired and the job is back in its queue.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
 		Body client.ExtendJob
@@ -204,7 +206,7 @@ func (a *api) queueRoutes() {
 	tags := []string{"jobs"}
 	register(a, account, huma.Operation{
 		OperationID: "list-queues", Method: http.MethodGet, Path: "/v1/queues", Tags: tags,
-		Summary:     "List your queues, with the number of their jobs",
+		Summary:     "List your queues with their job counts",
 		Description: "Waiting jobs are counted up to 100,000, others up to 10,000.",
 	}, func(ctx context.Context, _ *struct{}) (*pageReply[social.Queue], error) {
 		queues, err := a.Jobs.Queues(ctx, viewer(ctx))
@@ -213,8 +215,8 @@ func (a *api) queueRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "pause-queue", Method: http.MethodPost, Path: queuesPath + "{queue}/pause", Tags: tags,
 		Summary: "Pause one of your queues", DefaultStatus: http.StatusNoContent,
-		Description: "Workers get no jobs until the queue is resumed, but can end those that they have. Jobs can still be added, and schedules go on. " +
-			"While the cluster has a node of an earlier release, the answer is 503.",
+		Description: "Workers get no new jobs until the queue is resumed, but can finish the ones they have. Jobs can still be added, and schedules keep " +
+			"running. Returns 503 while any node runs an earlier release.",
 	}, func(ctx context.Context, in *QueueInput) (*struct{}, error) {
 		return nil, a.Jobs.Pause(ctx, viewer(ctx), in.Queue)
 	})
@@ -226,25 +228,25 @@ func (a *api) queueRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "retry-dead-jobs", Method: http.MethodPost, Path: queuesPath + "{queue}/retry", Tags: tags,
-		Summary:     "Have all dead jobs of a queue done again",
-		Description: "Each gets as many attempts as a new one. A request retries thousands; if more are left, the reply has `next`.",
+		Summary:     "Retry all dead jobs in a queue",
+		Description: "Each job's attempts are reset. One request retries thousands of jobs; if more remain, the response has `next`.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
-		After string `query:"after" maxLength:"2048" doc:"The next value of the previous reply."`
+		After string `query:"after" maxLength:"2048" doc:"The next value of the previous response."`
 	}) (*bodyReply[social.RetriedJobs], error) {
 		return with(a.Jobs.RetryDead(ctx, viewer(ctx), in.Queue, in.After))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-queue", Method: http.MethodDelete, Path: queuesPath + "{queue}", Tags: tags,
 		Summary: "Delete one of your queues, with its jobs, schedules and tokens", DefaultStatus: http.StatusNoContent,
-		Description: "The jobs of a large queue go within seconds.",
+		Description: "The jobs of a large queue are deleted within seconds.",
 	}, func(ctx context.Context, in *QueueInput) (*struct{}, error) {
 		return nil, a.Jobs.DeleteQueue(ctx, viewer(ctx), in.Queue)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "list-jobs", Method: http.MethodGet, Path: queuesPath + "{queue}/jobs", Tags: tags,
 		Summary:     "List the jobs of a queue in one state",
-		Description: "Waiting jobs come in the order in which they are leased, done and dead ones latest first.",
+		Description: "Waiting jobs are listed in the order in which they will be leased. Done and dead jobs are listed newest first.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		State social.JobState `query:"state" enum:"waiting,leased,done,dead" default:"waiting"`
@@ -254,8 +256,8 @@ func (a *api) queueRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "retry-job", Method: http.MethodPost, Path: "/v1/jobs/{id}/retry", Tags: tags,
-		Summary:     "Have a job done again, or now",
-		Description: "With as many attempts as a new one. 409 says that a worker has it.",
+		Summary:     "Retry a job, or run a waiting job now",
+		Description: "The job's attempts are reset. Returns 409 if it is leased.",
 	}, func(ctx context.Context, in *JobInput) (*jobReply, error) {
 		j, err := a.Jobs.Retry(ctx, viewer(ctx), in.ID)
 		return &jobReply{j}, err
@@ -263,7 +265,7 @@ func (a *api) queueRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "delete-job", Method: http.MethodDelete, Path: "/v1/jobs/{id}", Tags: tags,
 		Summary: "Delete one of your jobs", DefaultStatus: http.StatusNoContent,
-		Description: "If a worker has it, what that says of it is answered with 404.",
+		Description: "If the job is leased, the worker gets a 404 when it reports the result.",
 	}, func(ctx context.Context, in *JobInput) (*struct{}, error) {
 		return nil, a.Jobs.Delete(ctx, viewer(ctx), in.ID)
 	})
@@ -276,10 +278,10 @@ func (a *api) queueRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "set-schedule", Method: http.MethodPut, Path: queuesPath + "{queue}/schedules/{name}", Tags: tags,
-		Summary: "Put a job into a queue at certain times",
-		Description: "Makes the schedule, or replaces the one with this name. Each time makes one job. Times that were missed, since no node was there, are made up for by one job for all of them. " +
-			"A time that the zone skips comes after the gap (2:30 becomes 3:30), and one that it repeats counts once, unless the hour is `*`. After its last time a schedule is deleted. " +
-			"A queue has at most 100 schedules; 409 says that it has as many.",
+		Summary: "Create or replace a schedule",
+		Description: "Adds one job at each scheduled time. Runs missed during an outage are replaced by a single job. A time skipped by daylight saving runs " +
+			"after the gap (2:30 becomes 3:30), and a repeated time runs once, unless the hour is `*`. A schedule is deleted after its last " +
+			"run. A queue can have at most 100 schedules (409).",
 	}, func(ctx context.Context, in *struct {
 		ScheduleInput
 		Body client.NewSchedule
@@ -289,8 +291,8 @@ func (a *api) queueRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-schedule", Method: http.MethodDelete, Path: queuesPath + "{queue}/schedules/{name}", Tags: tags,
-		Summary: "Delete a schedule of a queue", DefaultStatus: http.StatusNoContent,
-		Description: "The jobs that it has made stay.",
+		Summary: "Delete a schedule", DefaultStatus: http.StatusNoContent,
+		Description: "Jobs that it has already created are kept.",
 	}, func(ctx context.Context, in *ScheduleInput) (*struct{}, error) {
 		return nil, a.Jobs.DeleteSchedule(ctx, viewer(ctx), in.Queue, in.Name)
 	})
@@ -300,12 +302,12 @@ func (a *api) workerTokenRoutes() {
 	tags, path := []string{"jobs"}, queuesPath+"{queue}/tokens"
 	register(a, account, huma.Operation{
 		OperationID: "create-worker-token", Method: http.MethodPost, Path: path, Tags: tags,
-		Summary: "Create a token that can only work on a queue", DefaultStatus: http.StatusCreated,
-		Description: "It leases the jobs of this queue, and completes, fails, snoozes and extends them; every other route refuses it. " +
-			"It is shown in this reply alone, and is valid until you revoke it or delete the queue, whatever becomes of your log-ins. A queue has at most 100 (409).",
+		Summary: "Create a worker token for a queue", DefaultStatus: http.StatusCreated,
+		Description: "The token can lease, complete, fail, snooze and extend the jobs of this queue, and nothing else. It is shown only in this response. It " +
+			"is valid until you revoke it or delete the queue; logging out does not affect it. A queue can have at most 100 tokens (409).",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
-		Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the token that the first one created. Keys are kept for at least two days."`
+		Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original token. Keys are kept for at least two days."`
 		Body *client.NewWorkerToken
 	}) (*bodyReply[social.WorkerToken], error) {
 		body := cmp.Or(in.Body, &client.NewWorkerToken{})
@@ -320,10 +322,10 @@ func (a *api) workerTokenRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "revoke-worker-token", Method: http.MethodDelete, Path: path + "/{id}", Tags: tags,
 		Summary: "Revoke a worker token", DefaultStatus: http.StatusNoContent,
-		Description: "Jobs that its workers have return to the queue when their leases run out. 404 says that there is no such token, or no longer.",
+		Description: "Jobs leased with it return to the queue when their leases expire. Returns 404 if the token does not exist or is already revoked.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
-		ID string `path:"id" maxLength:"64" doc:"The id of a token of the queue."`
+		ID string `path:"id" maxLength:"64" doc:"The ID of a worker token."`
 	}) (*struct{}, error) {
 		return nil, a.Jobs.RevokeToken(ctx, viewer(ctx), in.Queue, in.ID)
 	})

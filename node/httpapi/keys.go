@@ -24,13 +24,13 @@ func (a *api) keyRoutes() {
 	tags := []string{"access keys"}
 	register(a, account, huma.Operation{
 		OperationID: "create-access-key", Method: http.MethodPost, Path: "/v1/users/{user}/keys", Tags: tags,
-		Summary: "Create an access key, with which S3 clients keep files in your name", DefaultStatus: http.StatusCreated,
-		Description: "The object store is served in the protocol of S3, at the address that operators set with `--s3`. " +
-			"The secret is shown in this reply alone. An account has at most 20 keys; 409 says that there are as many.",
+		Summary: "Create an S3 access key", DefaultStatus: http.StatusCreated,
+		Description: "The S3 API is served at the address that the operator sets with `--s3`. The secret is shown only in this response. An account can have " +
+			"at most 20 keys (409).",
 		Errors: []int{http.StatusForbidden, http.StatusNotFound, http.StatusConflict},
 	}, func(ctx context.Context, in *struct {
 		UserInput
-		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the access key that the first one created, with its secret. Keys are kept for at least two days."`
+		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original access key and its secret. Keys are kept for at least two days."`
 		Body *client.NewAccessKey
 	}) (*accessKeyReply, error) {
 		description := ""

@@ -24,13 +24,13 @@ type Lists interface {
 
 // ListInput names a list, in the path.
 type ListInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of one of your lists."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of one of your lists."`
 }
 
 // ListMemberInput names a member of a list, in the path.
 type ListMemberInput struct {
 	ListInput
-	User string `path:"user" maxLength:"64" doc:"A user id, an @name, or me."`
+	User string `path:"user" maxLength:"64" doc:"A user ID, an @name, or me."`
 }
 
 type (
@@ -46,9 +46,9 @@ func (a *api) listRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "create-list", Method: http.MethodPost, Path: "/v1/lists", Tags: tags,
 		Summary: "Create a private list of accounts", DefaultStatus: http.StatusCreated,
-		Description: "An account can have at most 100 lists; 409 when it has.",
+		Description: "An account can have at most 100 lists (409).",
 	}, func(ctx context.Context, in *struct {
-		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the list that the first one created. Keys are kept for at least two days."`
+		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original list. Keys are kept for at least two days."`
 		Body client.NewList
 	}) (*createListReply, error) {
 		l, err := a.Lists.Create(ctx, viewer(ctx), social.NewList{Title: in.Body.Title, Key: in.Key})
@@ -100,13 +100,13 @@ func (a *api) listMemberRoutes(tags []string) {
 		method, id, summary string
 		do                  func(ctx context.Context, who social.Identity, id, ref string) error
 	}{
-		{http.MethodPut, "add-to-list", "Put an account into a list of yours", a.Lists.Add},
-		{http.MethodDelete, "remove-from-list", "Take an account out of a list of yours", a.Lists.Remove},
+		{http.MethodPut, "add-to-list", "Add an account to one of your lists", a.Lists.Add},
+		{http.MethodDelete, "remove-from-list", "Remove an account from one of your lists", a.Lists.Remove},
 	} {
 		register(a, account, huma.Operation{
 			OperationID: act.id, Method: act.method, Path: "/v1/lists/{id}/members/{user}", Tags: tags,
 			Summary: act.summary, DefaultStatus: http.StatusNoContent,
-			Description: "A list can have at most 200 members; 409 when it has. The account is not notified.",
+			Description: "A list can have at most 200 members (409). The account is not notified.",
 		}, func(ctx context.Context, in *ListMemberInput) (*struct{}, error) {
 			return nil, act.do(ctx, viewer(ctx), in.ID, in.User)
 		})
@@ -114,7 +114,7 @@ func (a *api) listMemberRoutes(tags []string) {
 	register(a, account, replies[social.Page[social.Post]](a, huma.Operation{
 		OperationID: "list-timeline", Method: http.MethodGet, Path: "/v1/timelines/lists/{id}", Tags: []string{"timelines"},
 		Summary:     "List the posts of the accounts in one of your lists, newest first",
-		Description: "All posts that you may see, whether or not you follow the accounts. " + directions,
+		Description: "Includes all posts that you can see, whether or not you follow the accounts. " + directions,
 	}), func(ctx context.Context, in *struct {
 		ListInput
 		PostFilter

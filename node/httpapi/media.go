@@ -23,13 +23,13 @@ const formBytes = 64 << 10
 
 // MediaInput names something uploaded, in the path.
 type MediaInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of what was uploaded."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of the upload."`
 }
 
 type mediaReply struct{ Body social.Media }
 
 func mediaID() *huma.Param {
-	return &huma.Param{Name: "id", In: "path", Required: true, Description: "The id of what was uploaded.", Schema: &huma.Schema{Type: huma.TypeString}}
+	return &huma.Param{Name: "id", In: "path", Required: true, Description: "The ID of the upload.", Schema: &huma.Schema{Type: huma.TypeString}}
 }
 
 func (a *api) mediaRoutes() {
@@ -38,14 +38,17 @@ func (a *api) mediaRoutes() {
 		return &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(t, true, "")}
 	}
 	binary := &huma.Schema{Type: huma.TypeString, Format: "binary"}
-	description := &huma.Schema{Type: huma.TypeString, Description: "What is to be seen or heard, for those who cannot; at most 1,500 characters."}
+	description := &huma.Schema{Type: huma.TypeString, Description: "Alt text, up to 1,500 characters."}
 	a.stream(account, a.uploadMedia, huma.Operation{
 		OperationID: "upload-media", Method: http.MethodPost, Path: "/v1/media", Tags: tags, DefaultStatus: http.StatusCreated,
-		Summary: "Upload a picture, video or sound for a post",
-		Description: "Send a form with the part `file`, or the bytes alone. Then name the id in `media` of a post; what no post has is deleted after a day. " +
-			"Pictures may be JPEG, PNG, GIF, WebP, HEIC or AVIF; the last two become JPEG, or PNG if they have transparent parts. They are turned upright, and get a preview and a BlurHash. " +
-			"Videos and sounds may be MP4 (also QuickTime and 3GP), WebM or Ogg, and sounds also MP3, AAC, FLAC or WAV. Their tracks decide which of the two they are. They get their duration; a video also its size and, where ffmpeg is installed, a preview. All lose what they tell of place, time and device.",
-		Parameters: []*huma.Param{{Name: "description", In: "query", Description: "The description, if the body is the file alone.", Schema: &huma.Schema{Type: huma.TypeString}}},
+		Summary: "Upload an image, video or audio file for a post",
+		Description: "Send a multipart form with a `file` part, or the raw bytes. Then put the ID in a post's `media`. Uploads that are not attached to a " +
+			"post are deleted after a day. Images can be JPEG, PNG, GIF, WebP, HEIC or AVIF. HEIC and AVIF are converted to JPEG, or to PNG if " +
+			"they have transparency. Images are rotated upright and get a preview and a BlurHash. Video and audio can be MP4 (including " +
+			"QuickTime and 3GP), WebM or Ogg, and audio can also be MP3, AAC, FLAC or WAV. The file's tracks determine whether it is video or " +
+			"audio. Both get a duration; video also gets its dimensions and, if ffmpeg is installed, a preview. Location, time and device " +
+			"metadata are removed.",
+		Parameters: []*huma.Param{{Name: "description", In: "query", Description: "Alt text, when the body is the raw file.", Schema: &huma.Schema{Type: huma.TypeString}}},
 		RequestBody: &huma.RequestBody{Required: true, Description: "The file.", Content: map[string]*huma.MediaType{
 			"multipart/form-data": {Schema: &huma.Schema{
 				Type: huma.TypeObject, Required: []string{"file"}, Properties: map[string]*huma.Schema{"file": binary, "description": description},
@@ -56,14 +59,14 @@ func (a *api) mediaRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "get-media", Method: http.MethodGet, Path: "/v1/media/{id}", Tags: tags,
-		Summary: "Get what you uploaded",
+		Summary: "Get one of your uploads",
 	}, func(ctx context.Context, in *MediaInput) (*mediaReply, error) {
 		m, err := a.Media.Get(ctx, viewer(ctx), in.ID)
 		return &mediaReply{m}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "describe-media", Method: http.MethodPatch, Path: "/v1/media/{id}", Tags: tags,
-		Summary: "Change the description of what you uploaded, also in its post",
+		Summary: "Change the description of an upload, even after it is posted",
 	}, func(ctx context.Context, in *struct {
 		MediaInput
 		Body client.MediaPatch
@@ -73,8 +76,8 @@ func (a *api) mediaRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "delete-media", Method: http.MethodDelete, Path: "/v1/media/{id}", Tags: tags,
-		Summary: "Delete what you uploaded and no post has", DefaultStatus: http.StatusNoContent,
-		Description: "What a post has goes with the post, or when you edit the post.",
+		Summary: "Delete an upload that is not attached to a post", DefaultStatus: http.StatusNoContent,
+		Description: "To delete an attached upload, edit or delete its post.",
 	}, func(ctx context.Context, in *MediaInput) (*struct{}, error) {
 		return nil, a.Media.Delete(ctx, viewer(ctx), in.ID)
 	})
@@ -83,9 +86,9 @@ func (a *api) mediaRoutes() {
 		a.stream(account, func(x *exchange) error { return a.setPicture(x, place) }, huma.Operation{
 			OperationID: "set-" + place.Name, Method: http.MethodPut, Path: path, Tags: []string{"users"},
 			Summary:     "Upload the " + place.Name + " of your profile",
-			Description: "Send the bytes of a picture, or a form with the part `file`. It is made smaller, and `" + place.Name + "` of your account becomes its path.",
-			Parameters:  []*huma.Param{{Name: "user", In: "path", Required: true, Description: "A user id, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}},
-			RequestBody: &huma.RequestBody{Required: true, Description: "The picture.", Content: map[string]*huma.MediaType{"application/octet-stream": {Schema: binary}}},
+			Description: "Send the raw image, or a multipart form with a `file` part. The image is resized, and your account's `" + place.Name + "` is set to its path.",
+			Parameters:  []*huma.Param{{Name: "user", In: "path", Required: true, Description: "A user ID, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}},
+			RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{"application/octet-stream": {Schema: binary}}},
 			Responses:   map[string]*huma.Response{"200": {Description: "Your account.", Content: map[string]*huma.MediaType{"application/json": schemaOf(reflect.TypeFor[social.User]())}}},
 		})
 		register(a, account, huma.Operation{
@@ -169,7 +172,7 @@ func takeForm(contentType string, body io.Reader, description string, take func(
 			return nil
 		}
 		if errors.Is(err, io.EOF) {
-			return social.InvalidField("file", "is missing in the form")
+			return social.InvalidField("file", "is missing from the form")
 		}
 		if err != nil {
 			return gateway.NewError(gateway.BadRequest, "", "the form cannot be read: "+err.Error())
@@ -187,11 +190,11 @@ func takeForm(contentType string, body io.Reader, description string, take func(
 			}
 		case "file":
 			if taken {
-				return social.InvalidField("file", "is there twice; upload one at a time")
+				return social.InvalidField("file", "appears twice; upload one file at a time")
 			}
 			file := &watched{Reader: part}
 			if err := take(file, description); file.failed != nil {
-				return gateway.NewError(gateway.BadRequest, "file", "the form ends within it; send all of it, with its last boundary")
+				return gateway.NewError(gateway.BadRequest, "file", "is truncated; send the whole form, including its final boundary")
 			} else if err != nil {
 				return err
 			}

@@ -41,7 +41,7 @@ type Moderation interface {
 
 // Repeatable is the input of a POST that is safe to repeat.
 type Repeatable struct {
-	Key string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, does nothing anew. Keys are kept for at least two days."`
+	Key string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, has no further effect. Keys are kept for at least two days."`
 }
 
 // moderating declares an operation under /v1/moderation.
@@ -58,16 +58,16 @@ func (a *api) reportRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "report", Method: http.MethodPost, Path: "/v1/reports", Tags: tags, DefaultStatus: http.StatusCreated, Errors: []int{http.StatusNotFound},
 		Summary:     "Report a post or an account to the moderators",
-		Description: "The account does not learn who reported it. While your report of the same is open, the reply is that one.",
+		Description: "The account is not told who reported it. If you already have an open report about the same thing, that report is returned.",
 	}, func(ctx context.Context, in *struct{ Body social.NewReport }) (*bodyReply[social.Report], error) {
 		return with(a.Publishing.Report(ctx, viewer(ctx), in.Body))
 	})
 	register(a, visitor, huma.Operation{
 		OperationID: "appeal", Method: http.MethodPost, Path: "/v1/appeals", Tags: tags, DefaultStatus: http.StatusCreated, Errors: []int{http.StatusNotFound},
-		Summary:     "Answer what a moderator did to you, once",
+		Summary:     "Appeal a moderator's action; each can be appealed once",
 		Description: "Send your token and `action`. A suspended account has no token: send `username` and `password` instead.",
 	}, a.appeal)
-	register(a, keeper, moderating("list-reports", http.MethodGet, "reports", "List reports, appeals, and the posts and sign-ups that wait for approval, newest first; never reports about you"),
+	register(a, keeper, moderating("list-reports", http.MethodGet, "reports", "List reports, appeals, held posts and pending sign-ups, newest first, except reports about you"),
 		func(ctx context.Context, in *struct {
 			Paging
 			State string `query:"state" enum:"open,resolved" default:"open"`
@@ -79,7 +79,7 @@ func (a *api) reportRoutes() {
 			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.Cut{Limit: social.MaxUnread})
 			return &unreadReply{client.Unread{Count: len(open.Items)}}, err
 		})
-	register(a, keeper, moderating("moderate", http.MethodPost, "actions", "Act on a post, an account or a report; the owner is told what and why, and not by whom"),
+	register(a, keeper, moderating("moderate", http.MethodPost, "actions", "Act on a post, account or report; the user is told the action and reason, but not the moderator"),
 		func(ctx context.Context, in *struct {
 			Repeatable
 			Body social.NewAction
@@ -87,15 +87,15 @@ func (a *api) reportRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.Act(ctx, viewer(ctx), in.Body))
 		})
-	register(a, keeper, moderating("list-actions", http.MethodGet, "log", "List all that moderators have done, newest first"),
+	register(a, keeper, moderating("list-actions", http.MethodGet, "log", "List the audit log, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Action], error) {
 			return gathered(a.Moderation.Log(ctx, viewer(ctx), in.cut()))
 		})
-	register(a, keeper, moderating("inspect-user", http.MethodGet, "users/{user}", "Get an account, also one that is suspended or waits for approval"),
+	register(a, keeper, moderating("inspect-user", http.MethodGet, "users/{user}", "Get an account, even if it is suspended or awaiting approval"),
 		func(ctx context.Context, in *UserInput) (*bodyReply[social.User], error) {
 			return with(a.Moderation.User(ctx, viewer(ctx), in.User))
 		})
-	register(a, keeper, replies[social.Page[social.Post]](a, moderating("inspect-posts", http.MethodGet, "users/{user}/posts", "List the posts of an account, also one that is silenced or suspended, newest first")),
+	register(a, keeper, replies[social.Page[social.Post]](a, moderating("inspect-posts", http.MethodGet, "users/{user}/posts", "List an account's posts, newest first, even if it is silenced or suspended")),
 		func(ctx context.Context, in *RelationInput) (*rawReply, error) {
 			u, err := a.Moderation.User(ctx, viewer(ctx), in.User)
 			if err != nil {
@@ -103,16 +103,16 @@ func (a *api) reportRoutes() {
 			}
 			return a.pageOfPosts(a.Posts.ByAuthor(ctx, viewer(ctx), u.ID, social.PostFilter{}, in.cut()))
 		})
-	register(a, keeper, moderating("give-reset-code", http.MethodPost, "users/{user}/reset", "Get a code with which the owner of an account sets a new password, within a day"),
+	register(a, keeper, moderating("give-reset-code", http.MethodPost, "users/{user}/reset", "Create a password reset code for an account, valid for a day"),
 		func(ctx context.Context, in *struct {
 			UserInput
-			TwoFactor bool `query:"two_factor" doc:"Using the code also turns two-factor log-in off. For admins."`
+			TwoFactor bool `query:"two_factor" doc:"Using the code also turns off two-factor authentication. Admins only."`
 		}) (*bodyReply[social.ResetCode], error) {
 			return with(a.Moderation.Reset(ctx, viewer(ctx), in.User, in.TwoFactor))
 		})
 	register(a, keeper, huma.Operation{
-		OperationID: "set-role", Method: http.MethodPut, Path: "/v1/users/{user}/role", Tags: tags, Summary: "Give an account a role, as an admin or the operator",
-		Description: "Only the operator changes the role of an admin. An admin may step down.",
+		OperationID: "set-role", Method: http.MethodPut, Path: "/v1/users/{user}/role", Tags: tags, Summary: "Set an account's role (admins and the operator)",
+		Description: "Only the operator can change an admin's role. An admin can step down.",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Body client.NewRole
@@ -133,11 +133,11 @@ func (a *api) appeal(ctx context.Context, in *struct{ Body client.Appeal }) (*bo
 }
 
 func (a *api) ruleRoutes() {
-	register(a, anyone, moderating("get-settings", http.MethodGet, "settings", "Get who may sign up, and what new accounts may do; everybody may ask"),
+	register(a, anyone, moderating("get-settings", http.MethodGet, "settings", "Get the sign-up policy and the limits for new accounts (public)"),
 		func(ctx context.Context, _ *struct{}) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Settings(ctx))
 		})
-	register(a, keeper, moderating("change-settings", http.MethodPatch, "settings", "Change these settings, as an admin"),
+	register(a, keeper, moderating("change-settings", http.MethodPatch, "settings", "Change the sign-up policy and the limits for new accounts (admins)"),
 		func(ctx context.Context, in *struct{ Body social.SettingsPatch }) (*bodyReply[social.Settings], error) {
 			return with(a.Moderation.Configure(ctx, viewer(ctx), in.Body))
 		})
@@ -151,15 +151,15 @@ func (a *api) ruleRoutes() {
 		})
 	register(a, keeper, moderating("remove-filter", http.MethodDelete, "filters/{id}", "Remove a filter"),
 		func(ctx context.Context, in *struct {
-			ID string `path:"id" maxLength:"64" doc:"The id of a filter."`
+			ID string `path:"id" maxLength:"64" doc:"The ID of a filter."`
 		}) (*struct{}, error) {
 			return nil, a.Moderation.RemoveFilter(ctx, viewer(ctx), in.ID)
 		})
-	register(a, keeper, moderating("list-invites", http.MethodGet, "invites", "List the invitations, newest first"),
+	register(a, keeper, moderating("list-invites", http.MethodGet, "invites", "List invitations, newest first"),
 		func(ctx context.Context, in *Paging) (*gatheredReply[social.Invite], error) {
 			return gathered(a.Moderation.Invites(ctx, viewer(ctx), in.cut()))
 		})
-	register(a, keeper, moderating("invite", http.MethodPost, "invites", "Make an invitation, with a limit and an end"),
+	register(a, keeper, moderating("invite", http.MethodPost, "invites", "Create an invitation with a use limit and an expiry"),
 		func(ctx context.Context, in *struct {
 			Repeatable
 			Body social.NewInvite
@@ -167,7 +167,7 @@ func (a *api) ruleRoutes() {
 			in.Body.Key = in.Key
 			return with(a.Moderation.Invite(ctx, viewer(ctx), in.Body))
 		})
-	register(a, keeper, moderating("end-invite", http.MethodDelete, "invites/{code}", "End an invitation"),
+	register(a, keeper, moderating("end-invite", http.MethodDelete, "invites/{code}", "Revoke an invitation"),
 		func(ctx context.Context, in *CodeInput) (*struct{}, error) {
 			return nil, a.Moderation.EndInvite(ctx, viewer(ctx), in.Code)
 		})

@@ -24,9 +24,10 @@ type Notifications interface {
 	History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error)
 }
 
-const notificationHelp = "The newest 1000. Likes of one post, reposts of one post, and follows on one day are combined into one item each, with the id and time of the newest; " +
-	"`grouped=false` lists them separately. Notifications whose cause was undone, or that come from accounts you mute or that are blocked either way, are left out. " +
-	"Use `next` as the cursor for older notifications and `prev` for newer ones."
+const notificationHelp = "Returns the newest 1,000. Likes of the same post, reposts of the same post, and follows on the same day are each grouped " +
+	"into one item, with the ID and time of the newest; `grouped=false` lists them separately. Notifications whose cause was undone, " +
+	"or that come from accounts you mute or block, or that block you, are left out. Use `next` as the cursor for older notifications " +
+	"and `prev` for newer ones."
 
 const channelHelp = "A channel name has 1 to 64 characters of a-z, 0-9, period, - and _; upper case becomes lower case. Everyone who is logged in can read and write every channel, except the private ones of POST /v1/channels. "
 
@@ -46,8 +47,8 @@ func (a *api) notificationRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "read-notifications", Method: http.MethodPost, Path: "/v1/notifications/read", Tags: tags,
 		Summary: "Mark notifications as read on all your devices", DefaultStatus: http.StatusNoContent,
-		Description: "Marks everything up to the given notification. One that arrives later is unread, whatever its time. " +
-			"An id later than the newest counts as the newest.",
+		Description: "Marks everything up to the given notification. Notifications that arrive afterwards are unread, whatever their timestamp. An ID beyond " +
+			"the newest notification is treated as the newest.",
 	}, func(ctx context.Context, in *struct{ Body client.ReadUpTo }) (*struct{}, error) {
 		return nil, a.Notifications.Read(ctx, viewer(ctx), in.Body.UpTo)
 	})
@@ -55,7 +56,7 @@ func (a *api) notificationRoutes() {
 		OperationID: "dismiss-notification", Method: http.MethodDelete, Path: "/v1/notifications/{id}", Tags: tags,
 		Summary: "Dismiss a notification", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
-		ID string `path:"id" maxLength:"64" doc:"The id of one of your notifications."`
+		ID string `path:"id" maxLength:"64" doc:"The ID of one of your notifications."`
 	}) (*struct{}, error) {
 		return nil, a.Notifications.Dismiss(ctx, viewer(ctx), in.ID)
 	})
@@ -101,8 +102,9 @@ func (a *api) preferenceRoutes(tags []string) {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "set-notification-preferences", Method: http.MethodPatch, Path: "/v1/notifications/preferences", Tags: tags,
-		Summary:     "Change your notification preferences",
-		Description: "For each kind: `all`, only from accounts that you are `following`, or `off`. Takes effect at once, also for existing notifications. Kinds that are left out do not change.",
+		Summary: "Change your notification preferences",
+		Description: "For each kind, choose `all`, `following` (only from accounts that you follow) or `off`. Changes apply immediately, including to " +
+			"existing notifications. Omitted kinds are unchanged.",
 	}, func(ctx context.Context, in *struct {
 		Body social.NotificationPreferences
 	}) (*preferencesReply, error) {
@@ -116,7 +118,7 @@ func (a *api) channelRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "publish", Method: http.MethodPost, Path: "/v1/notifications", Tags: tags,
 		Summary: "Send a message to a channel", DefaultStatus: http.StatusAccepted, Errors: []int{http.StatusNotFound},
-		Description: channelHelp + "It is in the channel a moment later.",
+		Description: channelHelp + "The message appears in the channel a moment later.",
 	}, a.publish)
 	register(a, account, huma.Operation{
 		OperationID: "list-channel", Method: http.MethodGet, Path: "/v1/channels/{channel}", Tags: tags,
@@ -151,7 +153,7 @@ func (a *api) notifications(ctx context.Context, in *struct {
 }
 
 func (a *api) publish(ctx context.Context, in *struct {
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the message that the first one published. Keys are kept for at least two days."`
+	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original message. Keys are kept for at least two days."`
 	Body client.NewMessage
 }) (*publishedReply, error) {
 	m, err := a.Publishing.Message(ctx, viewer(ctx), social.NewChannelMessage{

@@ -19,40 +19,44 @@ import (
 
 // guide is the introduction to the API in the OpenAPI document, in paragraphs.
 const guide = "Grapevine is a social backend. Every node serves the whole API.\n\n" +
-	"Authentication: sign up with POST /v1/users or log in with POST /v1/sessions, and send the token that you get as `Authorization: Bearer TOKEN`.\n\n" +
-	"Accounts: where a path has {user}, use the id of an account, its @name, or `me` for that of your token.\n\n" +
-	"Pages: a list is {items, next}. Send `next` as `cursor` to get the next page; on the last page it is missing.\n\n" +
-	"Errors: an error is a Problem (RFC 9457). Its `detail` says what is wrong, and `field` where. After 429 and 503, wait for the seconds in `Retry-After`, then try again.\n\n" +
+	"Authentication: sign up with POST /v1/users or log in with POST /v1/sessions, and send the returned token as `Authorization: " +
+	"Bearer TOKEN`.\n\n" +
+	"Accounts: where a path has {user}, use an account's ID, its @name, or `me` for your own account.\n\n" +
+	"Pagination: a list is {items, next}. Send `next` as `cursor` to get the next page. The last page has no `next`.\n\n" +
+	"Errors: an error is a Problem (RFC 9457). `detail` says what is wrong, and `field` says where. After a 429 or 503, wait for the " +
+	"number of seconds in `Retry-After`, then try again.\n\n" +
 	"Retries: send an `Idempotency-Key` with a POST to make it safe to repeat, on any node.\n\n" +
-	"Your own writes: send the `Grapevine-Session` header of a reply with the next request, and any node shows what you have just written. " +
-	"After parallel requests send those of all replies, as several headers or in one, separated by commas: the reply has one token for all of them.\n\n" +
-	"Polling: replies to GET have an `ETag`. Send it as `If-None-Match`, and the answer is 304 without a body if nothing has changed. Replies are compressed for clients that accept gzip or zstd.\n\n" +
-	"Compatibility: later releases may add members to replies, and events to streams. Ignore those that you do not know."
+	"Reading your own writes: send the `Grapevine-Session` header of a response with your next request, and any node will reflect your " +
+	"writes. After parallel requests, send the tokens from all responses, as separate headers or comma-separated; the response merges " +
+	"them into one.\n\n" +
+	"Polling: GET responses have an `ETag`. Send it as `If-None-Match` to get a 304 with no body if nothing has changed. Responses are " +
+	"compressed for clients that accept gzip or zstd.\n\n" +
+	"Compatibility: later releases may add fields to responses and events to streams. Ignore those that you do not recognize."
 
 // groups returns the tags of operations, in the order in which an app needs them.
 func groups() (all []*huma.Tag) {
 	for _, tag := range [][2]string{
 		{"users", "Accounts and their profiles."},
 		{"sessions", "Log-ins."},
-		{"security", "E-mail addresses, lost passwords and two-factor log-in."},
+		{"security", "Email addresses, password resets and two-factor authentication."},
 		{"posts", "Posts, replies, reposts, likes, polls, bookmarks and pins."},
-		{"media", "Pictures, videos and sounds for posts."},
-		{"timelines", "Lists of posts, and streams of what is new."},
-		{"follows", "Who follows whom."},
-		{"friends", "Friendships, which both sides agree to."},
-		{"blocks", "Accounts that somebody does not want to see, or be seen by."},
-		{"lists", "Lists of accounts, with a timeline each."},
-		{"conversations", "Direct posts, by the people who write them."},
-		{"notifications", "What others did that concerns you."},
-		{"channels", "Messages to whoever listens."},
-		{"search", "Search, and what is talked about."},
-		{"moderation", "Reports, and what moderators, admins and the operator do about them."},
+		{"media", "Images, video and audio for posts."},
+		{"timelines", "Timelines and live streams."},
+		{"follows", "Following and followers."},
+		{"friends", "Friend requests and friendships."},
+		{"blocks", "Blocking and muting."},
+		{"lists", "Lists of accounts, each with its own timeline."},
+		{"conversations", "Direct messages, grouped by participants."},
+		{"notifications", "Notifications and their preferences."},
+		{"channels", "Publish and subscribe messaging."},
+		{"search", "Search and trends."},
+		{"moderation", "Reports, moderator actions and community settings."},
 		{"webhooks", "Events sent to your own server."},
-		{"jobs", "Work to do later, for programs of yours."},
-		{"access keys", "Keys for the object store, which clients of S3 use."},
-		{"changes", "All that happens, for programs that follow it."},
-		{"cluster", "The nodes, for operators. A node with `--admin` serves these only there."},
-		{"probes", "For monitoring."},
+		{"jobs", "Job queues for your own programs."},
+		{"access keys", "Access keys for the S3-compatible object store."},
+		{"changes", "The change feed."},
+		{"cluster", "Cluster operations. With `--admin`, these are served only at that address."},
+		{"probes", "Health checks and metrics."},
 	} {
 		all = append(all, &huma.Tag{Name: tag[0], Description: tag[1]})
 	}
@@ -116,28 +120,28 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 	return &huma.Components{
 		Schemas: schemas,
 		SecuritySchemes: map[string]*huma.SecurityScheme{
-			"account":     {Type: "http", Scheme: "bearer", Description: "The token of a log-in session."},
-			"worker":      {Type: "http", Scheme: "bearer", Description: "A token for one queue of jobs, from POST /v1/queues/{queue}/tokens."},
+			"account":     {Type: "http", Scheme: "bearer", Description: "A login token."},
+			"worker":      {Type: "http", Scheme: "bearer", Description: "A worker token for one queue, from POST /v1/queues/{queue}/tokens."},
 			"operator":    {Type: "http", Scheme: "bearer", Description: "The operator token, printed by `grapevine token`."},
-			"application": {Type: "http", Scheme: "bearer", Description: "The key of an application, from `grapevine applications create NAME`."},
+			"application": {Type: "http", Scheme: "bearer", Description: "An application key, from `grapevine applications create NAME`."},
 		},
 		Parameters: map[string]*huma.Param{
 			"Session": {Name: client.HeaderSession, In: "header", Schema: text,
-				Description: "The token of the latest reply, or those of several, separated by commas. The answer reflects the writes that they name, on any node."},
+				Description: "The token from the latest response, or several tokens separated by commas. The response reflects the writes in these tokens, on any node."},
 			"IfNoneMatch": {Name: "If-None-Match", In: "header", Schema: text,
-				Description: "The ETag of an earlier reply. If nothing has changed, the answer is 304, without a body."},
-			"Consistency": {Name: "consistency", In: "query", Description: "How many owners are read from.",
+				Description: "The ETag of an earlier response. If nothing has changed, the response is 304 with no body."},
+			"Consistency": {Name: "consistency", In: "query", Description: "How many replicas to read from.",
 				Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"one", "quorum"}, Default: "one"}},
-			"Durability": {Name: "durability", In: "query", Description: "The durable copies that a write needs to succeed. By default two, or as many as there are reachable owners.",
+			"Durability": {Name: "durability", In: "query", Description: "The number of durable copies required for a write to succeed. Defaults to two, or one if only one owner is reachable.",
 				Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"1", "2", "3", "all"}}},
 		},
 		Headers: map[string]*huma.Header{
 			"Session":         {Schema: text, Description: "Send it back as " + client.HeaderSession + " to read your own writes."},
-			"ETag":            {Schema: text, Description: "Names this content. Send it back as If-None-Match when you ask again. Browsers do so by themselves."},
+			"ETag":            {Schema: text, Description: "Identifies this content. Send it as If-None-Match with your next request. Browsers do this automatically."},
 			"Copies":          {Schema: &huma.Schema{Type: huma.TypeInteger}, Description: "Durable copies of the write when it was acknowledged."},
-			"RateLimit":       {Schema: text, Description: "What is left of a limit of this node, such as `\"posts\";a=5999;w=1`: no more than `a` requests in the next `w` seconds. Missing where there is no limit."},
-			"RateLimitPolicy": {Schema: text, Description: "The limit, such as `\"posts\";q=6000;w=60`: `q` requests in `w` seconds."},
-			"RequestID":       {Schema: text, Description: "Identifies the request in the nodes' logs: the id that was sent, or a new one."},
+			"RateLimit":       {Schema: text, Description: "The remaining quota on this node, such as `\"posts\";a=5999;w=1`: at most `a` requests in the next `w` seconds. Sent only by rate-limited endpoints."},
+			"RateLimitPolicy": {Schema: text, Description: "The rate limit, such as `\"posts\";q=6000;w=60`: `q` requests per `w` seconds."},
+			"RequestID":       {Schema: text, Description: "Identifies the request in the nodes' logs: the ID that was sent, or a new one."},
 		},
 	}
 }
@@ -268,7 +272,7 @@ func describeTag(op *huma.Operation) {
 	}
 	op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/IfNoneMatch"})
 	successOf(op).Headers["ETag"] = &huma.Param{Ref: "#/components/headers/ETag"}
-	op.Responses["304"] = &huma.Response{Description: "The reply would be the one whose ETag was sent."}
+	op.Responses["304"] = &huma.Response{Description: "The content has not changed since the ETag that was sent."}
 }
 
 // successOf returns the description of an operation's successful reply.

@@ -13,7 +13,7 @@ import (
 
 // PostInput names a post, in the path.
 type PostInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of a post."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of a post."`
 }
 
 type postReply struct{ Body social.Post }
@@ -23,8 +23,8 @@ func (a *api) postRoutes() {
 	register(a, account, replies[social.Post](a, huma.Operation{
 		OperationID: "create-post", Method: http.MethodPost, Path: "/v1/posts", Tags: tags,
 		Summary: "Create a post", DefaultStatus: http.StatusCreated, Responses: a.accepted(),
-		Description: "With `publish_at`, the reply is 202 and a job in your queue `" + social.PostsQueue + "`. When it is done, `post` in its `result` is the id of the post. " +
-			"A post that is held for a moderator is a 202 as well, with a job in `" + social.HeldQueue + "`; a notice tells what became of it.",
+		Description: "With `publish_at`, the response is 202 with a job in your queue `" + social.PostsQueue + "`. When it is done, `post` in its `result` is the id of the post. " +
+			"A post that is held for review also returns 202, with a job in `" + social.HeldQueue + "`; you get a notice with the outcome.",
 	}), a.createPost)
 	register(a, visitor, replies[social.Post](a, huma.Operation{
 		OperationID: "get-post", Method: http.MethodGet, Path: "/v1/posts/{id}", Tags: tags,
@@ -39,8 +39,10 @@ func (a *api) postRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "edit-post", Method: http.MethodPatch, Path: "/v1/posts/{id}", Tags: tags,
-		Summary:     "Edit your post",
-		Description: "Hashtags and mentions follow the new text: newly mentioned users are notified, and notifications of users no longer mentioned disappear. The readers of a direct post never change. Once a poll has a vote, its text and media cannot be changed (409).",
+		Summary: "Edit your post",
+		Description: "Hashtags and mentions are updated from the new text: newly mentioned users are notified, and notifications of users no longer " +
+			"mentioned disappear. The recipients of a direct post never change. Once a poll has a vote, its text and media cannot be changed " +
+			"(409).",
 	}, a.editPost)
 	register(a, account, huma.Operation{
 		OperationID: "delete-post", Method: http.MethodDelete, Path: "/v1/posts/{id}", Tags: tags,
@@ -69,12 +71,12 @@ type createPostReply struct {
 // NewPost is the body of POST /v1/posts. The client has one method for now, and one for later.
 type NewPost struct {
 	client.NewPost
-	PublishAt *time.Time `json:"publish_at,omitempty" doc:"When to publish it, within a year. Left out, now."`
+	PublishAt *time.Time `json:"publish_at,omitempty" doc:"When to publish the post, up to a year ahead. Defaults to now."`
 }
 
 // NewPostInput is the input for creating a post.
 type NewPostInput struct {
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the post that the first one created. Keys are kept for at least two days."`
+	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original post. Keys are kept for at least two days."`
 	Body NewPost
 }
 
@@ -126,18 +128,18 @@ func (a *api) markRoutes() {
 	a.mark(http.MethodDelete, "repost", "Remove your repost of a post", a.Posts.Unrepost)
 	register(a, account, huma.Operation{
 		OperationID: "vote", Method: http.MethodPut, Path: "/v1/posts/{id}/vote", Tags: []string{"posts"}, DefaultStatus: http.StatusNoContent,
-		Summary: "Vote in the poll of a post", Description: "An account has one vote: until the poll ends, a later one takes the place of the earlier. Nobody else learns what you chose.",
+		Summary: "Vote in the poll of a post", Description: "Each account has one vote, and can change it until the poll ends. Votes are private.",
 	}, func(ctx context.Context, in *struct {
 		PostInput
 		Body client.Vote
 	}) (*struct{}, error) {
 		return nil, a.Posts.Vote(ctx, viewer(ctx), in.ID, in.Body.Choices)
 	})
-	a.markers("likes", "List who likes a post", a.Posts.Likes)
-	a.markers("reposts", "List who reposted a post", a.Posts.Reposts)
+	a.markers("likes", "List the accounts that liked a post", a.Posts.Likes)
+	a.markers("reposts", "List the accounts that reposted a post", a.Posts.Reposts)
 	register(a, visitor, replies[social.Thread[social.Post]](a, huma.Operation{
 		OperationID: "get-thread", Method: http.MethodGet, Path: "/v1/posts/{id}/thread", Tags: []string{"posts"},
-		Summary: "Get the thread of a post: what it replies to, and its replies",
+		Summary: "Get a post's thread: its ancestors and replies",
 		Description: "Up to 40 ancestors, the farthest first. The items are the replies, to a depth of 20: each follows the post it replies to, " +
 			"and replies to the same post are in the order they were created. limit and cursor apply to them. " +
 			"Replies below a post that you may not see are left out.",
@@ -151,11 +153,11 @@ func (a *api) markRoutes() {
 }
 
 func (a *api) collectionRoutes() {
-	a.mark(http.MethodPut, "bookmark", "Bookmark a post; nobody else learns of it", a.Posts.Bookmark)
+	a.mark(http.MethodPut, "bookmark", "Bookmark a post privately", a.Posts.Bookmark)
 	a.mark(http.MethodDelete, "bookmark", "Remove your bookmark of a post", a.Posts.Unbookmark)
 	a.mark(http.MethodPut, "mute", "Mute the thread of a post, to get no further notifications about it", a.Posts.MuteThread)
 	a.mark(http.MethodDelete, "mute", "Unmute the thread of a post", a.Posts.UnmuteThread)
-	a.mark(http.MethodPut, "pin", "Pin your post to your profile, as one of up to five", a.Posts.Pin)
+	a.mark(http.MethodPut, "pin", "Pin your post to your profile (up to five)", a.Posts.Pin)
 	a.mark(http.MethodDelete, "pin", "Unpin your post", a.Posts.Unpin)
 	listing := func(id, path, summary string) huma.Operation {
 		return replies[social.Page[social.Post]](a, huma.Operation{
@@ -163,7 +165,7 @@ func (a *api) collectionRoutes() {
 		})
 	}
 	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), a.saved(social.MarkBookmark, a.Posts.Bookmarks))
-	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you like"), a.saved(social.MarkLike, a.Posts.Liked))
+	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you liked"), a.saved(social.MarkLike, a.Posts.Liked))
 	register(a, visitor, listing("list-pins", "/v1/users/{user}/pins", "List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
 		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, in.cut()))
 	})

@@ -42,7 +42,7 @@ func (a *api) profile(take http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		took, err := profileTime(r.URL.Query())
 		if err == nil && !a.profiling.TryLock() {
-			err = gateway.NewError(gateway.Overloaded, "", "another profile is being taken; try again when it is done")
+			err = gateway.NewError(gateway.Overloaded, "", "another profile is in progress; try again when it is done")
 		}
 		if err != nil {
 			exchangeOf(r.Context()).Fail(err)
@@ -66,7 +66,7 @@ func profileTime(q url.Values) (time.Duration, error) {
 	}
 	seconds, err := strconv.Atoi(text)
 	if most := int(maxProfile.Seconds()); err != nil || seconds < 1 || seconds > most {
-		return 0, gateway.NewError(gateway.Invalid, "seconds", "must be a whole number of 1 to "+strconv.Itoa(most))
+		return 0, gateway.NewError(gateway.Invalid, "seconds", "must be a whole number from 1 to "+strconv.Itoa(most))
 	}
 	return time.Duration(seconds) * time.Second, nil
 }

@@ -16,7 +16,7 @@ func (a *api) previewRoutes() {
 	register(a, visitor, huma.Operation{
 		OperationID: "get-preview", Method: http.MethodGet, Path: "/v1/posts/{id}/preview", Tags: []string{"posts"},
 		Summary:     "Get a preview of the first link in a post",
-		Description: "The node reads the page for you, so that its website does not learn who looks, and keeps the answer for a day. It does so only if its operator has set `link-previews`. " + onReposts,
+		Description: "The node fetches the page, so the website cannot track readers, and caches the result for a day. The operator must have enabled `link-previews`. " + onReposts,
 	}, func(ctx context.Context, in *PostInput) (*previewReply, error) {
 		p, err := a.Previews.Of(ctx, viewer(ctx), in.ID)
 		return &previewReply{p}, err

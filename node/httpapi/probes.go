@@ -34,7 +34,7 @@ func (a *api) probeRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "readyz", Method: http.MethodGet, Path: "/readyz", Tags: tags,
 		Summary:     "Check whether the node can serve requests: 503 with the reason if not",
-		Description: "For a rolling restart, ask the node that was restarted last with ?for=restart, and go on when it answers 200. Problems returned here also have the members of Readiness.",
+		Description: "During a rolling restart, call the most recently restarted node with ?for=restart, and continue when it returns 200. Error responses also include the fields of Readiness.",
 		Errors:      []int{http.StatusUnprocessableEntity},
 	}, a.ready)
 	a.plain("/metrics", "Metrics of the node in the Prometheus format", "text/plain",
@@ -49,7 +49,7 @@ func (a *api) ready(ctx context.Context, in *struct {
 }) (*readinessReply, error) {
 	r := a.Cluster.Readiness(ctx)
 	if adminOf(ctx) != "" && len(r.WhyNot) > 0 && r.Ready {
-		r.WhyNot = []string{"the node says at its --admin why"} // it names other nodes
+		r.WhyNot = []string{"the reason is shown at the node's --admin address"} // it names other nodes
 	}
 	switch {
 	case !r.Ready:

@@ -35,7 +35,7 @@ func newSeals(key []byte, mixed func() bool) (seals, error) {
 	}
 	long, err := hkdf.Expand(sha256.New, key, "AES-SIV", subtle.AESSIVKeySize)
 	if err != nil {
-		return seals{}, fmt.Errorf("derive the key of cursors: %w", err)
+		return seals{}, fmt.Errorf("derive the cursor key: %w", err)
 	}
 	cipher, err := subtle.NewAESSIV(long)
 	return seals{cipher, mixed}, err
@@ -86,7 +86,7 @@ func (p *Paging) openCursor(x *exchange) error {
 	}
 	text, ok := x.api.seals.open(p.Cursor, x.pageOf())
 	if p.Cursor = text; !ok {
-		return social.InvalidField("cursor", "is not one that a page of this list gave you; leave it out to begin anew")
+		return social.InvalidField("cursor", "is not a valid cursor for this list; omit it to start from the first page")
 	}
 	return nil
 }

@@ -21,13 +21,15 @@ type Search interface {
 	Tags(ctx context.Context, in social.Search, cut social.Cut) (social.Page[social.TagFinding], store.Coverage, error)
 }
 
-const searchHelp = "Posts: words match in all their grammatical forms, ignoring case and accents. " +
-	"Of up to four words all must match, of more at least a third. " +
-	"`\"exactly this\"`, `begin*`, `speling~` (`~1` allows one error), `#tag`, `a AND b`, `a OR b`, `NOT a` or `-a`, `+a`, and parentheses are understood; operators are upper case. What has no place in such a query, as a smiley or half of a pair of quotes, is text. A link is found in any of its spellings, and so are words that keyboards write differently. " +
-	"`q` may be empty if `author` or `tag` is given. The most relevant posts come first (BM25), or the newest; the order is stable across pages. " +
-	"Followers-only posts are found only by those who may see them, direct posts by nobody. Posts by accounts you mute are left out, unless you name them as `author`.\n\n" +
-	"Users: matches the beginnings of words in names, for search as you type. Tags: matches the beginning of a hashtag; the most used come first.\n\n" +
-	"`shards` tells how many partitions answered; if some did not, results from them may be missing."
+const searchHelp = "Posts: words match in any grammatical form, ignoring case and accents. With up to four words, all must match; with more, at least " +
+	"a third. The syntax includes `\"exactly this\"`, `begin*`, `speling~` (`~1` allows one typo), `#tag`, `a AND b`, `a OR b`, `NOT a` " +
+	"or `-a`, `+a`, and parentheses. Operators must be upper case. Anything that is not valid syntax, such as a smiley or an unmatched " +
+	"quote, is treated as text. Links match in any of their spellings, as do words with keyboard variants. `q` can be empty if " +
+	"`author` or `tag` is given. Results are sorted by relevance (BM25) or by time, and the order is stable across pages. " +
+	"Followers-only posts are returned only to those who can see them, and direct posts never. Posts by accounts that you mute are " +
+	"excluded, unless you name them as `author`.\n\n" +
+	"Users: matches word prefixes in names, for search as you type. Tags: matches hashtag prefixes, most used first.\n\n" +
+	"`shards` says how many partitions answered; if some did not, results may be missing."
 
 func (a *api) searchRoutes() {
 	op := huma.Operation{
@@ -57,7 +59,7 @@ type SearchInput struct {
 	Query  string             `query:"q" maxLength:"500" doc:"The search query."`
 	Type   social.SearchType  `query:"type" enum:"posts,users,tags" default:"posts"`
 	Sort   social.SearchOrder `query:"sort" enum:"relevance,newest" default:"relevance" doc:"The order of posts and users."`
-	Author string             `query:"author" maxLength:"64" doc:"Only posts by this user: an id or @name."`
+	Author string             `query:"author" maxLength:"64" doc:"Only posts by this user: an ID or @name."`
 	Tag    string             `query:"tag" maxLength:"65" doc:"Only posts with this hashtag."`
 	Lang   string             `query:"lang" maxLength:"3" doc:"Only posts in this language: a two-letter ISO 639-1 code, or und for undetermined."`
 	Since  time.Time          `query:"since" doc:"Only posts created at this time or later."`
@@ -111,9 +113,9 @@ func (a *api) trendRoutes() {
 	register(a, visitor, huma.Operation{
 		OperationID: "list-trending-tags", Method: http.MethodGet, Path: "/v1/trends/tags", Tags: []string{"search"},
 		Summary: "List trending hashtags",
-		Description: "A hashtag trends when more accounts used it in public posts in the last 24 hours than usual, measured over the six days before; " +
-			"a single busy account does not make a trend. Deleted and imported posts do not count, nor do hashtags that an edit removed. " +
-			"`shards` tells how many partitions answered; if some did not, their posts are missing from the counts.",
+		Description: "A hashtag trends when more accounts used it in public posts in the last 24 hours than usual, measured over the six days before; a " +
+			"single busy account does not make a trend. Deleted and imported posts do not count, nor do hashtags that an edit removed. " +
+			"`shards` says how many partitions answered; if some did not, their posts are missing from the counts.",
 	}, func(ctx context.Context, in *struct {
 		Limit int `query:"limit" minimum:"1" maximum:"100" default:"10" doc:"The maximum number of hashtags."`
 	}) (*trendsReply, error) {

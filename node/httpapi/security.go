@@ -56,14 +56,14 @@ func (a *api) recoveryRoutes() {
 	tags := []string{"security"}
 	register(a, account, huma.Operation{
 		OperationID: "get-security", Method: http.MethodGet, Path: "/v1/users/{user}/security", Tags: tags,
-		Summary: "Get your e-mail address, and whether you log in with a second factor", Errors: []int{http.StatusForbidden},
+		Summary: "Get your email address and two-factor status", Errors: []int{http.StatusForbidden},
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.Security], error) {
 		return with(a.Security.Security(ctx, viewer(ctx), in.User))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "set-email", Method: http.MethodPut, Path: "/v1/users/{user}/email", Tags: tags, DefaultStatus: http.StatusAccepted,
-		Summary:     "Set or remove your e-mail address",
-		Description: "A code is sent to the address. Until that is confirmed, the former address counts. Nobody else sees it, and several accounts may have the same.",
+		Summary:     "Set or remove your email address",
+		Description: "A confirmation code is sent to the address. The previous address stays in effect until you confirm. The address is private, and several accounts can share it.",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Body client.NewEmail
@@ -72,21 +72,21 @@ func (a *api) recoveryRoutes() {
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "confirm-email", Method: http.MethodPost, Path: confirmationsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Confirm an e-mail address with the code that was sent to it",
+		Summary: "Confirm an email address with the code that was sent to it",
 	}, func(ctx context.Context, in *CodeInput) (*struct{}, error) {
 		return nil, a.Security.ConfirmEmail(ctx, in.Code)
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "ask-for-reset", Method: http.MethodPost, Path: "/v1/password-resets", Tags: tags, DefaultStatus: http.StatusAccepted,
-		Summary:     "Have a code for a new password sent to the confirmed address of an account",
-		Description: "The reply is the same whether or not there is such an account or address. The code is good for an hour.",
+		Summary:     "Request a password reset code by email",
+		Description: "The response is the same whether or not the account or address exists. The code is valid for an hour.",
 		Errors:      []int{http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body client.LostPassword }) (*struct{}, error) {
 		return nil, a.Security.AskForReset(ctx, in.Body.Username, in.Body.Email)
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "reset-password", Method: http.MethodPost, Path: resetsPath + "{code}", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Set a new password with a code from an e-mail or a moderator, and log out everywhere",
+		Summary: "Reset your password with a code from an email or a moderator, and log out everywhere",
 	}, func(ctx context.Context, in *struct {
 		CodeInput
 		Body client.ResetPassword
@@ -100,13 +100,13 @@ func (a *api) factorRoutes() {
 	tags := []string{"security"}
 	register(a, account, huma.Operation{
 		OperationID: "enrol-two-factor", Method: http.MethodPost, Path: path, Tags: tags,
-		Summary: "Get a secret for an authenticator app; nothing changes until you send a code of it",
+		Summary: "Start two-factor setup: get a secret for an authenticator app",
 	}, func(ctx context.Context, in *ProofInput) (*bodyReply[social.Enrolment], error) {
 		return with(a.Security.Enrol(ctx, viewer(ctx), in.User, in.Body.Password))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "enable-two-factor", Method: http.MethodPut, Path: path, Tags: tags,
-		Summary: "Turn two-factor log-in on with a code of that secret, and get recovery codes this once",
+		Summary: "Finish two-factor setup with a code from the app; recovery codes are shown only once",
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Body client.Factor
@@ -116,7 +116,7 @@ func (a *api) factorRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "disable-two-factor", Method: http.MethodPost, Path: path + "/disable", Tags: tags, DefaultStatus: http.StatusNoContent,
-		Summary: "Turn two-factor log-in off",
+		Summary: "Turn off two-factor authentication",
 	}, func(ctx context.Context, in *ProofInput) (*struct{}, error) {
 		return nil, a.Security.DisableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Password)
 	})

@@ -18,7 +18,7 @@ type (
 
 // LogInInput names a log-in, in the path.
 type LogInInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of a log-in of your account."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of one of your logins."`
 }
 
 func (a *api) sessionRoutes() {
@@ -26,15 +26,17 @@ func (a *api) sessionRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "log-in", Method: http.MethodPost, Path: "/v1/sessions", Tags: tags,
 		Summary: "Log in: create a token", DefaultStatus: http.StatusCreated,
-		Description: "With two-factor log-in, a right password without a right code is a 401 whose `field` is `code`. A code is good once, and not after a later one. After five wrong codes in a row, on any nodes, the next attempt has to wait 30 s (429), and each further one twice as long, up to an hour. An account that is suspended or waits for approval gets a 403 that says why.",
-		Errors:      []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests},
+		Description: "With two-factor authentication, a correct password without a valid code returns 401 with `field` set to `code`. A code works once, and " +
+			"not after a later code has been used. After five wrong codes in a row, on any nodes, you must wait 30 s (429); the delay doubles " +
+			"with each further failure, up to an hour. An account that is suspended or awaiting approval gets a 403 with the reason.",
+		Errors: []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests},
 	}, func(ctx context.Context, in *struct{ Body client.Login }) (*sessionReply, error) {
 		s, err := a.Users.LogIn(ctx, in.Body.Username, in.Body.Password, in.Body.Code, deviceOf(ctx, in.Body.Device))
 		return &sessionReply{s}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "get-current-session", Method: http.MethodGet, Path: "/v1/sessions/current", Tags: tags,
-		Summary: "Show whose token this is, and until when it is valid",
+		Summary: "Get the current token's account and expiry",
 	}, func(ctx context.Context, _ *struct{}) (*currentReply, error) {
 		who := viewer(ctx)
 		u, err := a.Users.Get(ctx, who.User)
@@ -42,34 +44,34 @@ func (a *api) sessionRoutes() {
 	})
 	register(a, account, huma.Operation{
 		OperationID: "renew-session", Method: http.MethodPost, Path: "/v1/sessions/current/renew", Tags: tags,
-		Summary:     "Renew your token: get another for the same log-in, before this one expires",
-		Description: "The earlier token stays valid until it expires, so nothing is lost if the reply is. Logging out ends both.",
+		Summary:     "Renew your token before it expires",
+		Description: "The old token stays valid until it expires, so a lost response does no harm. Logging out revokes both.",
 	}, func(ctx context.Context, _ *struct{}) (*renewedReply, error) {
 		token, expires, err := a.Users.Renew(ctx, viewer(ctx), deviceOf(ctx, ""))
 		return &renewedReply{client.Token{Token: token, ExpiresAt: expires}}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "list-sessions", Method: http.MethodGet, Path: "/v1/sessions", Tags: tags,
-		Summary:     "List where your account is logged in, newest first",
-		Description: "At most 100 log-ins: beyond that, those that expire first are no longer listed, but are valid. Log-ins from before an upgrade are listed once they are renewed.",
+		Summary:     "List your logins, newest first",
+		Description: "Lists at most 100 logins. Beyond that, those that expire first are omitted but stay valid. Logins from before an upgrade are listed once they are renewed.",
 	}, func(ctx context.Context, in *Paging) (*pageReply[social.LogIn], error) {
 		return page(a.Users.LogIns(ctx, viewer(ctx), in.cut()))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "end-session", Method: http.MethodDelete, Path: "/v1/sessions/{id}", Tags: tags,
-		Summary: "End one of the log-ins of your account", DefaultStatus: http.StatusNoContent,
+		Summary: "Revoke one of your logins", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *LogInInput) (*struct{}, error) {
 		return nil, a.Users.EndLogIn(ctx, viewer(ctx), in.ID)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "log-out-everywhere", Method: http.MethodDelete, Path: "/v1/sessions", Tags: tags,
-		Summary: "Log out everywhere: end all sessions of your account", DefaultStatus: http.StatusNoContent,
+		Summary: "Log out everywhere: revoke all your tokens", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
 		return nil, a.Users.LogOutEverywhere(ctx, viewer(ctx))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "log-out", Method: http.MethodDelete, Path: "/v1/sessions/current", Tags: tags,
-		Summary: "Log out: end the session of this token", DefaultStatus: http.StatusNoContent,
+		Summary: "Log out: revoke this token", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, _ *struct{}) (*struct{}, error) {
 		return nil, a.Users.LogOut(ctx, viewer(ctx))
 	})

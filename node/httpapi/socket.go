@@ -67,9 +67,9 @@ func checkHandshake(r *http.Request) error {
 	connection := strings.ToLower(strings.Join(r.Header.Values("Connection"), ","))
 	switch {
 	case r.Method != http.MethodGet || !r.ProtoAtLeast(1, 1):
-		return gateway.NewError(gateway.BadRequest, "Upgrade", "a WebSocket begins with GET of HTTP/1.1")
+		return gateway.NewError(gateway.BadRequest, "Upgrade", "a WebSocket handshake must be an HTTP/1.1 GET request")
 	case !strings.Contains(connection, "upgrade"):
-		return gateway.NewError(gateway.BadRequest, "Connection", "must be Upgrade to begin a WebSocket")
+		return gateway.NewError(gateway.BadRequest, "Connection", "must be Upgrade to open a WebSocket")
 	case r.Header.Get("Sec-WebSocket-Version") != "13":
 		return gateway.NewError(gateway.BadRequest, "Sec-WebSocket-Version", "must be 13")
 	case err != nil || len(key) != 16:

@@ -41,15 +41,19 @@ const (
 	heartbeat = 15 * time.Second
 )
 
-const streamText = "Events arrive as `text/event-stream` or, if the request upgrades to a WebSocket, as text frames with JSON {id, event, channel, user, data}.\n\n" +
-	"`open` comes first and lists the channels. `post`, `notification` and `message` carry an item as its own list shows it. " +
-	"`gap` means that the client was too slow: items of the channel older than `before` were skipped, and are still in its list. " +
-	"`post.updated` has a post of the channel after an edit, `post.deleted` the `id` of one that was deleted, and `post.counts` the `id` of one and its new `counts`, at most once a second. " +
-	"These three come only if `types` names them, and only while the stream is open: after a pause, read the pages of the list again. " +
-	"`closed` comes last, with a `reason`: `token` as soon as the token is no longer valid, `draining` when the node is stopping; connect to any other node then.\n\n" +
-	"To resume, send the last `id` that you received as `Last-Event-ID`, to any node. Not every event has an `id`, so items can arrive twice: ignore those you already have.\n\n" +
-	"In server-sent events, `channel` in the data names the channel of the stream, such as `tag:NAME`; in a message it is the NAME alone. `user` is the id of the account for which the event is, that of the token. " +
-	"A comment is sent every 15 s to keep the connection open. A client that reads nothing for 30 s is disconnected."
+const streamText = "Events arrive as `text/event-stream` or, if the request upgrades to a WebSocket, as text frames with JSON {id, event, channel, " +
+	"user, data}.\n\n" +
+	"`open` comes first and lists the channels. `post`, `notification` and `message` carry the same JSON as the corresponding lists. " +
+	"`gap` means that the client fell behind: items of the channel older than `before` were skipped, and can be fetched from its list. " +
+	"`post.updated` carries an edited post, `post.deleted` the `id` of a deleted post, and `post.counts` a post's `id` and new " +
+	"`counts`, at most once per second. These three are sent only if listed in `types`, and are not replayed: after reconnecting, " +
+	"fetch the list again. `closed` comes last, with a `reason`: `token` if the token is no longer valid, or `draining` if the node is " +
+	"stopping, in which case connect to another node.\n\n" +
+	"To resume, send the last `id` that you received as `Last-Event-ID`, to any node. Not every event has an `id`, so items can arrive " +
+	"twice; ignore duplicates.\n\n" +
+	"In server-sent events, `channel` in the data is the stream's channel, such as `tag:NAME`; in a message it is only NAME. `user` is " +
+	"the ID of the token's account. A comment is sent every 15 s to keep the connection open. A client that reads nothing for 30 s is " +
+	"disconnected."
 
 // streamRoutes registers the stream. It bypasses huma, the timeout of requests and the
 // concurrency limit.
@@ -60,10 +64,10 @@ func (a *api) streamRoutes() {
 		Summary: "Receive new posts, notifications and messages live", Description: streamText,
 		Parameters: []*huma.Param{
 			{Name: "channels", In: "query", Required: true, Schema: text, Description: fmt.Sprintf("1 to %d of home, notifications, direct, public, list:ID, tag:NAME and channel:NAME, separated by commas. Public and tag need no token.", live.MaxChannels)},
-			{Name: "types", In: "query", Schema: text, Description: "The types of event to send, separated by commas: post, notification, message, post.updated, post.deleted, post.counts. By default the first three."},
+			{Name: "types", In: "query", Schema: text, Description: "The types of event to send, separated by commas: post, notification, message, post.updated, post.deleted, post.counts. Defaults to the first three."},
 			{Name: "last_event_id", In: "query", Schema: text, Description: "The same as Last-Event-ID, for clients that cannot set headers."},
 			{Name: "access_token", In: "query", Schema: text, Description: "The token, for clients that cannot set headers."},
-			{Name: client.HeaderLastEventID, In: "header", Schema: text, Description: "The id of the last event received, from any node."},
+			{Name: client.HeaderLastEventID, In: "header", Schema: text, Description: "The ID of the last event received, from any node."},
 		},
 		Responses: map[string]*huma.Response{
 			"200": {Description: "A stream of events, open until the client closes it.", Content: map[string]*huma.MediaType{eventStream: {Schema: a.eventSchema()}}},
@@ -93,7 +97,7 @@ func (a *api) live(x *exchange) error {
 	}
 	defer s.Close()
 	if x.loggedOut(x.r.Context()) { // it ended before s could be told
-		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is valid no more; log in again")
+		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is no longer valid; log in again")
 	}
 	if x.r.Method == http.MethodHead {
 		x.Header().Set("Content-Type", eventStream)
@@ -119,7 +123,7 @@ func typesOf(query url.Values) []string {
 }
 
 func badEvent() error {
-	return gateway.NewError(gateway.BadRequest, client.HeaderLastEventID, "no node gave an event this id; send that of the last event, or none to begin anew")
+	return gateway.NewError(gateway.BadRequest, client.HeaderLastEventID, "is not a valid event ID; send the ID of the last event that you received, or omit it to start a new stream")
 }
 
 // eventSink sends events to a client. A call fails if the client accepts nothing for
@@ -145,7 +149,7 @@ func (x *exchange) pass(s Stream, out eventSink) error {
 			out.close("")
 			return nil
 		case errors.Is(err, live.ErrDraining):
-			return x.end(out, "draining", "the node is being stopped; go on at another")
+			return x.end(out, "draining", "the node is shutting down; reconnect to another node")
 		case err != nil && !errors.Is(err, context.DeadlineExceeded):
 			return err
 		}
@@ -156,12 +160,12 @@ func (x *exchange) pass(s Stream, out eventSink) error {
 		} else if recheck || !time.Now().Before(next) {
 			next = time.Now().Add(heartbeat)
 			if x.loggedOut(ctx) {
-				return x.end(out, "token", "the token is valid no more; log in again")
+				return x.end(out, "token", "the token is no longer valid; log in again")
 			}
 			err = out.beat()
 		}
 		if err != nil {
-			x.api.Log.Debug("a stream's client takes no more", "request", x.ID(), "error", err)
+			x.api.Log.Debug("stream client stopped reading", "request", x.ID(), "error", err)
 			out.close("")
 			return nil
 		}
@@ -197,7 +201,7 @@ func (x *exchange) loggedOut(ctx context.Context) bool { return !x.who.Anonymous
 // end sends the client the reason why its stream ends, and closes it.
 func (x *exchange) end(out eventSink, reason, detail string) error {
 	if err := x.writeEvents(out, live.Event{Kind: live.KindClosed, Data: social.StreamClosed{Reason: reason, Detail: detail}}); err != nil {
-		x.api.Log.Debug("a stream's client could not be told of its end", "request", x.ID(), "error", err)
+		x.api.Log.Debug("could not send the closing event to a stream client", "request", x.ID(), "error", err)
 	}
 	out.close(reason)
 	return nil

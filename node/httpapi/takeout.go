@@ -23,19 +23,28 @@ func (a *api) takeoutRoutes() {
 	tags := []string{"users"}
 	a.stream(account, a.exportAccount, huma.Operation{
 		OperationID: "export-user", Method: http.MethodGet, Path: "/v1/users/{user}/export", Tags: tags,
-		Summary:     "Export your account",
-		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a part of a picture, video or sound, before what shows it), profile, post, edit, like, bookmark, pin, vote, following, follower, friend (also requested), block, mute, list, list-member, end (last). A file without an end line is incomplete. It has no notifications, messages in channels, settings for logging in, webhooks, jobs or buckets.",
-		Parameters:  []*huma.Param{userParam()},
-		Responses:   exportReplies(),
-		Errors:      []int{http.StatusForbidden},
+		Summary: "Export your account",
+		Description: "One JSON object per line. Its type is one of: grapevine-export (first), file (a chunk of a media file, before the line that uses it), " +
+			"profile, post, edit, like, bookmark, pin, vote, following, follower, friend (also requested), block, mute, list, list-member, end " +
+			"(last). A file without an end line is incomplete. Notifications, channel messages, login settings, webhooks, jobs and buckets are " +
+			"not exported.",
+		Parameters: []*huma.Param{userParam()},
+		Responses:  exportReplies(),
+		Errors:     []int{http.StatusForbidden},
 	})
 	imported := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Imported](), true, "")
 	a.stream(account, a.importAccount, takesImport(huma.Operation{
 		OperationID: "import-user", Method: http.MethodPost, Path: "/v1/users/{user}/import", Tags: tags,
 		Summary: "Import an exported account, or a list of accounts, into yours",
-		Description: "Adds the profile, posts with their files, polls and quotes, likes, bookmarks, pins, votes, follows, friends, blocks, mutes and lists; the username, role and standing stay. Posts keep their original time, are marked with imported_at, and mention nobody; direct posts are visible only to you. " +
-			"Other accounts are recognised by id or name; friends receive a request. Likes are restored for posts that exist here, and votes for polls that are open. `skipped` also names posts that came without the votes of their polls, or without the post that they answer or quote. Repeating an import adds nothing. At most 2 GiB: split a larger file, and repeat its first line in each part.\n\n" +
-			"A list of accounts is CSV, such as Mastodon exports for follows, mutes, blocks and lists. Who has the same name here is followed, muted, blocked or put on the list; `skipped` names the others. A list without a header needs `type`. Files may be saved by spreadsheets and editors, with any separator and in UTF-8 or UTF-16.",
+		Description: "Imports the profile, posts (with their files, polls and quotes), likes, bookmarks, pins, votes, follows, friends, blocks, mutes and " +
+			"lists. Your username, role and standing are unchanged. Posts keep their original time, are marked with imported_at, and mention " +
+			"nobody; direct posts are visible only to you. Other accounts are matched by ID or name, and friends receive a request. Likes are " +
+			"restored for posts that exist here, and votes for polls that are still open. `skipped` also lists posts that were imported " +
+			"without their poll's votes, or without the post that they reply to or quote. Repeating an import adds nothing. The limit is 2 " +
+			"GiB: split a larger file, and repeat its first line in each part.\n\n" +
+			"You can also import a CSV list of accounts, such as Mastodon's exports of follows, mutes, blocks and lists. Accounts with the " +
+			"same username here are followed, muted, blocked or added to the list; `skipped` lists the rest. A file without a header needs " +
+			"`type`. Any separator is accepted, in UTF-8 or UTF-16.",
 		Responses: map[string]*huma.Response{"200": {
 			Description: "What was imported and what was skipped.", Content: map[string]*huma.MediaType{"application/json": {Schema: imported}},
 		}},
@@ -43,7 +52,7 @@ func (a *api) takeoutRoutes() {
 }
 
 func userParam() *huma.Param {
-	return &huma.Param{Name: "user", In: "path", Required: true, Description: "A user id, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}
+	return &huma.Param{Name: "user", In: "path", Required: true, Description: "A user ID, an @name, or me.", Schema: &huma.Schema{Type: huma.TypeString}}
 }
 
 func exportReplies() map[string]*huma.Response {
@@ -54,7 +63,7 @@ func exportReplies() map[string]*huma.Response {
 func takesImport(op huma.Operation) huma.Operation {
 	op.Parameters = []*huma.Param{userParam(), {
 		Name: "type", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"following", "blocks", "mutes", "lists"}},
-		Description: "What the accounts of a CSV file are to you, if the file does not tell.",
+		Description: "What to do with the accounts in a CSV file, if its header does not say.",
 	}}
 	op.RequestBody = &huma.RequestBody{Required: true, Description: "An export, or a list of accounts.", Content: map[string]*huma.MediaType{ndjson: {}, "text/csv": {}}}
 	return op

@@ -22,7 +22,7 @@ type PostSpan struct {
 
 // AuthorFilter is the additional input of lists with posts by many authors.
 type AuthorFilter struct {
-	Author string `query:"author" maxLength:"64" doc:"Only posts by this user: an id or @name."`
+	Author string `query:"author" maxLength:"64" doc:"Only posts by this user: an ID or @name."`
 }
 
 // TagFilter is the additional input of lists with posts of many hashtags.
@@ -48,9 +48,8 @@ func (s PostSpan) filter(author, tag string) social.PostFilter {
 
 func (f PostFilter) filter() social.PostFilter { return f.PostSpan.filter(f.Author, f.Tag) }
 
-const directions = "Posts are sorted by id, which is by time. Use `next` as the cursor for older posts, and `prev` for newer ones: " +
-	"it returns those directly after this page, in the same order. " +
-	"If there are none yet, the page repeats `prev`, so that a client can poll with it."
+const directions = "Posts are sorted by ID, which is by time. Use `next` as the cursor for older posts, and `prev` for newer ones: it returns those " +
+	"directly after this page, in the same order. If there are none yet, the page repeats `prev`, so that a client can poll with it."
 
 // pageOfPosts returns the reply for a page of posts.
 func (a *api) pageOfPosts(p social.Page[*social.Post], err error) (*rawReply, error) {

@@ -14,7 +14,7 @@ import (
 
 // UserInput names an account, in the path.
 type UserInput struct {
-	User string `path:"user" maxLength:"64" doc:"A user id, an @name, or me."`
+	User string `path:"user" maxLength:"64" doc:"A user ID, an @name, or me."`
 }
 
 type (
@@ -28,13 +28,14 @@ func (a *api) userRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "sign-up", Method: http.MethodPost, Path: "/v1/users", Tags: tags,
 		Summary: "Sign up: create an account and its first token", DefaultStatus: http.StatusCreated,
-		Description: "GET /v1/moderation/settings says who may. If `standing` is `pending`, the token works once a moderator has approved.",
+		Description: "GET /v1/moderation/settings returns the sign-up policy. If `standing` is `pending`, the token works once a moderator approves the account.",
 		Errors:      []int{http.StatusTooManyRequests},
 	}, a.signUp)
 	register(a, visitor, huma.Operation{
 		OperationID: "list-users", Method: http.MethodGet, Path: "/v1/users", Tags: tags,
-		Summary:     "List all accounts, newest first, or those of some ids",
-		Description: "With `ids`, the accounts are in the order of the ids, without those that do not exist: one request finds the authors of a page of posts. `shards` is then 0 of 0.",
+		Summary: "List all accounts, newest first, or look up several by ID",
+		Description: "With `ids`, accounts are returned in the same order, and unknown IDs are skipped. Use this to fetch the authors of a page of posts in " +
+			"one request. `shards` is then 0 of 0.",
 	}, a.listUsers)
 	register(a, visitor, huma.Operation{
 		OperationID: "get-user", Method: http.MethodGet, Path: "/v1/users/{user}", Tags: tags,
@@ -55,7 +56,7 @@ func (a *api) userRoutes() {
 		Summary: "Dismiss a notice", DefaultStatus: http.StatusNoContent,
 	}, func(ctx context.Context, in *struct {
 		UserInput
-		ID string `path:"id" maxLength:"64" doc:"The id of a notice."`
+		ID string `path:"id" maxLength:"64" doc:"The ID of a notice."`
 	}) (*struct{}, error) {
 		return nil, a.Users.Dismiss(ctx, viewer(ctx), in.User, in.ID)
 	})
@@ -72,7 +73,7 @@ const maxIDs = 100
 
 // AccountIDs names accounts, in the query.
 type AccountIDs struct {
-	IDs []string `query:"ids,explode" maxItems:"100" doc:"Only the accounts with these ids, repeated or separated by commas. Of accounts that do not exist there is nothing. All are on one page."`
+	IDs []string `query:"ids,explode" maxItems:"100" doc:"Only the accounts with these IDs, repeated or comma-separated. Unknown IDs are skipped. All results are on one page."`
 }
 
 // accountIDs returns the ids of AccountIDs, and whether the parameter was given at all: an
@@ -84,7 +85,7 @@ func accountIDs(ctx context.Context) (ids []string, given bool, err error) {
 	}
 	ids = slices.DeleteFunc(ids, func(id string) bool { return id == "" })
 	if len(ids) > maxIDs {
-		err = social.InvalidField("ids", "has more than %d ids; ask for some at a time", maxIDs)
+		err = social.InvalidField("ids", "has more than %d IDs; request them in smaller batches", maxIDs)
 	}
 	return ids, given, err
 }
@@ -114,7 +115,7 @@ type signUpReply struct {
 }
 
 func (a *api) signUp(ctx context.Context, in *struct {
-	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any secret string you choose. Repeating a request with the same key, username and password, on any node, logs in to the account that the first one created."`
+	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any secret string you choose. Repeating a request with the same key, username and password, on any node, logs in to the original account."`
 	Body client.SignUp
 }) (*signUpReply, error) {
 	s, err := a.Users.Create(ctx, social.NewUser{

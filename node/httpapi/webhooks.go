@@ -26,13 +26,13 @@ type Webhooks interface {
 
 // WebhookInput names a webhook, in the path.
 type WebhookInput struct {
-	ID string `path:"id" maxLength:"64" doc:"The id of one of your webhooks."`
+	ID string `path:"id" maxLength:"64" doc:"The ID of one of your webhooks."`
 }
 
 // DeliveryInput names a delivery to a webhook, in the path.
 type DeliveryInput struct {
 	WebhookInput
-	Delivery string `path:"delivery" maxLength:"64" doc:"The id of a delivery."`
+	Delivery string `path:"delivery" maxLength:"64" doc:"The ID of a delivery."`
 }
 
 type (
@@ -44,21 +44,22 @@ type (
 	}
 )
 
-const webhookHelp = "Each event is sent by POST, at least once, as {type, timestamp, user, data}, with data as in this API; `user` is the id of the account for which it is. " +
-	"`post.updated` has the post after an edit, and `post.deleted` its `id`: of your own posts, and of those that mention or answer you. " +
-	"With the operator token, webhooks get the public events of all accounts: what `events` names of their notifications, except friend requests, and `post`, `post.updated` and `post.deleted` of all public posts. " +
-	"It is signed as specified by standardwebhooks.com: webhook-signature contains v1 and the HMAC-SHA256 of \"webhook-id.webhook-timestamp.body\". " +
-	"A 2xx status accepts the event, 410 disables the webhook, and after anything else it is sent again, 12 times within 23 hours. " +
-	"Repeated events have the same webhook-id. Redirects are not followed."
+const webhookHelp = "Each event is sent at least once, as a POST of {type, timestamp, user, data}. `data` has the same JSON as this API, and `user` is " +
+	"the ID of the account that the event is for. `post.updated` carries the edited post and `post.deleted` its `id`; both cover your " +
+	"own posts and those that mention or reply to you. Webhooks created with the operator token get the public events of all accounts: " +
+	"the notification kinds listed in `events`, except friend requests, and `post`, `post.updated` and `post.deleted` for all public " +
+	"posts. Requests are signed as specified by standardwebhooks.com: webhook-signature contains v1 and the HMAC-SHA256 of " +
+	"\"webhook-id.webhook-timestamp.body\". A 2xx status accepts the event, and 410 disables the webhook. Anything else is retried, 12 " +
+	"times over 23 hours, with the same webhook-id. Redirects are not followed."
 
 func (a *api) webhookRoutes() {
 	tags := []string{"webhooks"}
 	register(a, keeper, huma.Operation{
 		OperationID: "create-webhook", Method: http.MethodPost, Path: "/v1/webhooks", Tags: tags,
-		Summary: "Create a webhook: have your notifications sent to a URL", DefaultStatus: http.StatusCreated,
-		Description: webhookHelp + " The secret is shown in this reply alone. An account has at most 10 webhooks; 409 says that there are as many.",
+		Summary: "Create a webhook that sends your notifications to a URL", DefaultStatus: http.StatusCreated,
+		Description: webhookHelp + " The secret is shown only in this response. An account can have at most 10 webhooks (409).",
 	}, func(ctx context.Context, in *struct {
-		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the webhook that the first one created, with its secret. Keys are kept for at least two days."`
+		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original webhook and its secret. Keys are kept for at least two days."`
 		Body client.NewWebhook
 	}) (*createWebhookReply, error) {
 		w, err := a.Webhooks.Create(ctx, viewer(ctx), social.NewWebhook{
@@ -82,7 +83,7 @@ func (a *api) webhookRoutes() {
 	register(a, keeper, huma.Operation{
 		OperationID: "update-webhook", Method: http.MethodPatch, Path: "/v1/webhooks/{id}", Tags: tags,
 		Summary:     "Change one of your webhooks",
-		Description: "Fields that are left out do not change. Disabling a webhook stops deliveries and moves pending ones to the dead letters.",
+		Description: "Omitted fields are unchanged. Disabling a webhook stops deliveries and moves pending ones to the dead letters.",
 	}, func(ctx context.Context, in *struct {
 		WebhookInput
 		Body social.WebhookPatch
@@ -98,8 +99,8 @@ func (a *api) webhookRoutes() {
 	})
 	register(a, keeper, huma.Operation{
 		OperationID: "rotate-webhook-secret", Method: http.MethodPost, Path: "/v1/webhooks/{id}/secret", Tags: tags,
-		Summary:     "Replace the secret of one of your webhooks",
-		Description: "Only this reply shows the new secret. For 24 hours events are signed with both secrets: webhook-signature then holds two signatures.",
+		Summary:     "Rotate the secret of one of your webhooks",
+		Description: "The new secret is shown only in this response. For 24 hours events are signed with both secrets: webhook-signature then holds two signatures.",
 	}, func(ctx context.Context, in *struct {
 		WebhookInput
 		Key string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key returns the same secret, unless it was rotated with another key since."`
@@ -116,7 +117,7 @@ func (a *api) deliveryRoutes(tags []string) {
 		Summary: "Send a test event to one of your webhooks", DefaultStatus: http.StatusAccepted,
 	}, func(ctx context.Context, in *struct {
 		WebhookInput
-		Key string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the event that the first one created. Keys are kept for at least two days."`
+		Key string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original event. Keys are kept for at least two days."`
 	}) (*deliveryReply, error) {
 		d, err := a.Webhooks.Test(ctx, viewer(ctx), in.ID, in.Key)
 		return &deliveryReply{d}, err
@@ -124,7 +125,7 @@ func (a *api) deliveryRoutes(tags []string) {
 	register(a, keeper, huma.Operation{
 		OperationID: "list-webhook-deliveries", Method: http.MethodGet, Path: "/v1/webhooks/{id}/deliveries", Tags: tags,
 		Summary:     "List the deliveries of one of your webhooks, newest first",
-		Description: "All pending deliveries, and about the newest 100 that finished in the last 7 days. Those of events that you may not see are left out.",
+		Description: "All pending deliveries, and about the newest 100 that finished in the last 7 days. Deliveries of events that you cannot see are omitted.",
 	}, func(ctx context.Context, in *struct {
 		WebhookInput
 		State social.DeliveryState `query:"state" enum:"pending,delivered,dead" doc:"Only deliveries in this state."`
@@ -134,8 +135,8 @@ func (a *api) deliveryRoutes(tags []string) {
 	})
 	register(a, keeper, huma.Operation{
 		OperationID: "redeliver", Method: http.MethodPost, Path: "/v1/webhooks/{id}/deliveries/{delivery}/redeliver", Tags: tags,
-		Summary: "Repeat a delivery of one of your webhooks", DefaultStatus: http.StatusAccepted,
-		Description: "Under the same event id, with a full set of new attempts.",
+		Summary: "Resend a delivery of one of your webhooks", DefaultStatus: http.StatusAccepted,
+		Description: "The event keeps its ID, and its attempts are reset.",
 	}, func(ctx context.Context, in *DeliveryInput) (*deliveryReply, error) {
 		d, err := a.Webhooks.Redeliver(ctx, viewer(ctx), in.ID, in.Delivery)
 		return &deliveryReply{d}, err

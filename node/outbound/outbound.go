@@ -28,7 +28,7 @@ const (
 )
 
 // errForbidden is returned for an address that must not be dialled.
-var errForbidden = errors.New("is not an address on the public Internet, and the operator has not set webhook-allow-private")
+var errForbidden = errors.New("is not a public address, and the operator has not set webhook-allow-private")
 
 // Poster sends requests by POST. It follows no redirects, uses no proxy, and ignores
 // everything in a reply but the status and Retry-After.
@@ -67,7 +67,7 @@ func transport(permitted func(netip.Addr) bool) *http.Transport {
 func (p *Poster) Send(ctx context.Context, r webhooks.Request) (webhooks.Reply, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL, bytes.NewReader(r.Body))
 	if err != nil {
-		return webhooks.Reply{}, errors.New("the URL cannot be sent to")
+		return webhooks.Reply{}, errors.New("the URL is not a valid destination")
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", "Grapevine-Webhooks/1")
@@ -110,7 +110,7 @@ func told(err error) error {
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return errors.New("the receiver does not speak TLS")
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, context.DeadlineExceeded):
-		return errors.New("no reply came in time")
+		return errors.New("the request timed out")
 	}
 	return errors.New("the connection failed")
 }

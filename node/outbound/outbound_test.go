@@ -187,7 +187,7 @@ func TestAReceiverThatDoesNotAnswerIsGivenUpInTime(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
 	_, err := poster(t, nil).Send(ctx, webhooks.Request{URL: server.URL})
-	if err == nil || err.Error() != "no reply came in time" {
+	if err == nil || err.Error() != "the request timed out" {
 		t.Errorf("got %v", err)
 	}
 }
@@ -204,7 +204,7 @@ func TestErrorsTellTheOwnerWhatToMendAndNothingOfThisMachine(t *testing.T) {
 		"http://no.such.name.invalid/": "the name no.such.name.invalid cannot be resolved",
 		strings.Replace(plain.URL, "http:", "https:", 1): "the receiver does not speak TLS",
 		secure.URL:    "the certificate is not valid",
-		"http://%zz/": "the URL cannot be sent to",
+		"http://%zz/": "the URL is not a valid destination",
 	} {
 		_, err := poster(t, nil).Send(context.Background(), webhooks.Request{URL: url})
 		if err == nil || !strings.HasPrefix(err.Error(), want) || errors.Unwrap(err) != nil && strings.Contains(err.Error(), "127.0.0.1:") {

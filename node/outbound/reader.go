@@ -38,8 +38,8 @@ func NewReader(permitted func(netip.Addr) bool, anyPort bool) *Reader {
 }
 
 var (
-	errRedirects = errors.New("the page refers to others without end")
-	errURL       = errors.New("only addresses without a password, at the ports 80 and 443, are asked")
+	errRedirects = errors.New("too many redirects")
+	errURL       = errors.New("only URLs on ports 80 and 443, without a password, are fetched")
 )
 
 // check refuses what no link to a website needs.

@@ -41,7 +41,7 @@ func TestAPageIsReadWhereverItHasMoved(t *testing.T) {
 	if text, err := io.ReadAll(content); err != nil || kind != "text/html" || string(text) != "here" {
 		t.Errorf("got %s %q, %v", kind, text, err)
 	}
-	for path, want := range map[string]string{"/loop": "without end", "/none": "answered 404"} {
+	for path, want := range map[string]string{"/loop": "too many redirects", "/none": "answered 404"} {
 		if _, _, err := reader.Get(t.Context(), server.URL+path); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", path, err)
 		}

@@ -49,12 +49,12 @@ func (r *Router) Snapshot() []Peer {
 }
 
 var (
-	descLatency = desc("expected_latency_seconds", "What a call to a node is expected to take.", "peer", "op")
-	descFlight  = desc("calls_in_flight", "Calls to a node that have not ended.", "peer", "op")
+	descLatency = desc("expected_latency_seconds", "Expected latency of a call to a node.", "peer", "op")
+	descFlight  = desc("calls_in_flight", "Calls to a node that are in progress.", "peer", "op")
 	descErrors  = desc("error_ratio", "Share of the recent calls to a node that failed or were refused.", "peer", "op")
-	descEjected = desc("ejected", "1 while a node is left out because it was slow or failed.", "peer", "op")
+	descEjected = desc("ejected", "1 while a node is ejected for being slow or failing.", "peer", "op")
 	descAgain   = desc("repetitions_total", "Retries and hedges, by whether the budget allowed them.", "granted")
-	descHedge   = desc("hedge_delay_seconds", "After how long a second node is asked.", "op")
+	descHedge   = desc("hedge_delay_seconds", "Delay before a request is hedged to a second node.", "op")
 )
 
 func desc(name, help string, labels ...string) *prometheus.Desc {

@@ -29,7 +29,7 @@ const (
 	maxPeerStreams = 128
 )
 
-var errCrowded = errors.New("libp2pnet: too many handshakes with this address")
+var errCrowded = errors.New("libp2pnet: too many handshakes from this address")
 
 // entrance wraps libp2p's resource manager, which limits connections and streams. It also
 // limits unfinished handshakes per address, and counts refusals and strangers:

@@ -74,7 +74,7 @@ func parseKey(data []byte) (ed25519.PrivateKey, error) {
 func createKey(path string) (ed25519.PrivateKey, error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("draw node identity: %w", err)
+		return nil, fmt.Errorf("generate node identity: %w", err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {

@@ -44,11 +44,11 @@ func newMetrics(reg prometheus.Registerer) metrics {
 		}, []string{"outcome"}),
 		overloaded: f.NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_p2p_overloaded_total",
-			Help: "Calls and messages given up because the queue towards the peer was full.",
+			Help: "Calls and messages dropped because the queue to the peer was full.",
 		}),
 		panics: f.NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_p2p_handler_panics_total",
-			Help: "Panics recovered in handlers of requests and of gossip.",
+			Help: "Panics recovered in request and gossip handlers.",
 		}),
 		gossipDropped: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_gossip_dropped_total",
@@ -56,15 +56,16 @@ func newMetrics(reg prometheus.Registerer) metrics {
 		}, []string{"where"}),
 		gossipRenewed: f.NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_gossip_renewed_total",
-			Help: "Connections closed and made anew because gossip no longer knew what the peer subscribes to.",
+			Help: "Connections re-established because gossip had lost the peer's subscriptions.",
 		}),
 		malformed: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_p2p_malformed_total",
-			Help: "Offences of peers against a protocol: frames, gossip and streams that no honest peer sends. A peer that goes on is banned for a while.",
+			Help: "Protocol violations by peers. A peer that keeps violating the protocol is banned temporarily.",
 		}, []string{"protocol"}),
 		refused: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_p2p_refused_total",
-			Help: "Connections and streams refused, by reason: stranger (no handshake: without the cluster's secret), barred (the peer offended too often), connections or streams (too many), protocol (not served here).",
+			Help: "Connections and streams rejected, by reason: stranger (no cluster secret), barred (too many protocol violations), connections or streams " +
+				"(too many), protocol (not served here).",
 		}, []string{"reason"}),
 		traffic: newTrafficMetrics(f),
 	}
@@ -120,6 +121,6 @@ func (t traffic) noteReceived(messages, bytes int) {
 func registerConnections(reg prometheus.Registerer, count func() int) {
 	promauto.With(reg).NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "grapevine_p2p_connections",
-		Help: "Connections with peers that stand.",
+		Help: "Open connections to peers.",
 	}, func() float64 { return float64(count()) })
 }

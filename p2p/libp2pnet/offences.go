@@ -105,11 +105,11 @@ func (o *offences) makeRoom(now time.Time) {
 func (h *Host) offend(id p2p.NodeID, protocol string, weight float64, cause error) {
 	h.metrics.malformed.WithLabelValues(protocol).Inc()
 	if h.offences.note(id, weight) {
-		h.log.Warn("banned a peer for a while: it keeps breaking the rules", "peer", id, "protocol", protocol, "error", cause)
+		h.log.Warn("temporarily banned a peer for repeated protocol violations", "peer", id, "protocol", protocol, "error", cause)
 		h.spawn(func() { h.disconnect(id) })
 		return
 	}
 	h.seldom.Do(func() {
-		h.log.Warn("a peer broke the rules", "peer", id, "protocol", protocol, "error", cause)
+		h.log.Warn("a peer violated the protocol", "peer", id, "protocol", protocol, "error", cause)
 	})
 }

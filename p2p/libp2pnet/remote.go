@@ -69,7 +69,7 @@ func (h *Host) remote(id p2p.NodeID) (*remote, error) {
 	}
 	pid, err := peer.Decode(string(id))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %q is no node id: %w", p2p.ErrUnreachable, id, err)
+		return nil, fmt.Errorf("%w: %q is not a node ID: %w", p2p.ErrUnreachable, id, err)
 	}
 	if _, known := h.cfg.Addr(id); !known && !h.Reachable(id) {
 		return nil, fmt.Errorf("%w: no address known", p2p.ErrUnreachable)
@@ -168,10 +168,10 @@ func (h *Host) dial(r *remote) (*dial, error) {
 		return r.dialling, nil
 	}
 	if h.keptOut(r.id) {
-		return nil, fmt.Errorf("%w: kept out", p2p.ErrUnreachable)
+		return nil, fmt.Errorf("%w: banned or blocked", p2p.ErrUnreachable)
 	}
 	if time.Now().Before(r.retryAt) {
-		return nil, fmt.Errorf("%w: could not be reached a moment ago", p2p.ErrUnreachable)
+		return nil, fmt.Errorf("%w: a recent connection attempt failed", p2p.ErrUnreachable)
 	}
 	d := &dial{done: make(chan struct{})}
 	if !h.spawn(func() { h.runDial(r, d) }) {

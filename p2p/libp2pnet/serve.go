@@ -22,7 +22,7 @@ const (
 
 // errReplaced is the offence of opening a second stream of a protocol on one connection.
 // An honest peer does so only after it has lost the first.
-var errReplaced = errors.New("opened a stream although it has one")
+var errReplaced = errors.New("opened a second stream")
 
 // inboundKey identifies a peer's lane of a protocol.
 type inboundKey struct {

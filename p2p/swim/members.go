@@ -89,7 +89,7 @@ func (s *Swim) NotifyAlive(n *memberlist.Node) error {
 	if err != nil && !errors.Is(err, errTwin) {
 		s.metrics.claims.Inc()
 		s.seldom.Do(func() {
-			s.log.Warn("refused a member's claim", "name", n.Name, "address", n.Address(), "error", err)
+			s.log.Warn("rejected a membership claim", "name", n.Name, "address", n.Address(), "error", err)
 		})
 	}
 	return err

@@ -24,8 +24,8 @@ const (
 )
 
 var (
-	errMalformed = errors.New("malformed description")
-	errLater     = errors.New("description of a later version: the member runs a later build, which this one cannot be in a cluster with")
+	errMalformed = errors.New("malformed member metadata")
+	errLater     = errors.New("member metadata from a newer, incompatible version")
 	errForged    = errors.New("signature does not match the name")
 )
 
@@ -125,7 +125,7 @@ func signed(label string, id p2p.NodeID, body []byte) []byte {
 func publicKey(id p2p.NodeID) (ed25519.PublicKey, error) {
 	pid, err := peer.Decode(string(id))
 	if err != nil {
-		return nil, fmt.Errorf("%q is no node id: %w", id, err)
+		return nil, fmt.Errorf("%q is not a node ID: %w", id, err)
 	}
 	key, err := pid.ExtractPublicKey()
 	if err != nil {

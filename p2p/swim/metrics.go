@@ -35,19 +35,19 @@ func newMetrics(reg prometheus.Registerer, count func(alive bool) float64) metri
 	return metrics{
 		claims: f.NewCounter(prometheus.CounterOpts{
 			Name: "grapevine_members_refused_total",
-			Help: "Claims about a member that its identity had not signed.",
+			Help: "Membership claims rejected because the member had not signed them.",
 		}),
 		refused: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_swim_refused_total",
-			Help: "Packets and streams of failure detection dropped, by reason: stranger (without the cluster's secret), malformed (with it), crowd (too many streams at once).",
+			Help: "Failure detector packets and streams dropped, by reason: stranger (no cluster secret), malformed, crowd (too many concurrent streams).",
 		}, []string{"reason"}),
 		sent: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_swim_sent_bytes_total",
-			Help: "Bytes sent for failure detection and membership, sealed, by over: packets or streams.",
+			Help: "Encrypted bytes sent for failure detection and membership, by transport (over: packets or streams).",
 		}, []string{"over"}),
 		received: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_swim_received_bytes_total",
-			Help: "Bytes received from members for failure detection and membership, sealed, by over: packets or streams.",
+			Help: "Encrypted bytes received for failure detection and membership, by transport (over: packets or streams).",
 		}, []string{"over"}),
 	}
 }

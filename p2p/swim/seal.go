@@ -34,7 +34,7 @@ const (
 )
 
 var (
-	errSealBroken = errors.New("swim: not sealed with the cluster's secret")
+	errSealBroken = errors.New("swim: not encrypted with the cluster secret")
 	errOneMessage = errors.New("swim: a stream carries one message each way")
 )
 

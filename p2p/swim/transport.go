@@ -128,7 +128,7 @@ func (t *transport) recovers(err error) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return false
 	}
-	t.failing.Do(func() { t.log.Warn("the gossip port fails; it is tried again", "error", err) })
+	t.failing.Do(func() { t.log.Warn("error on the gossip port; will retry", "error", err) })
 	select {
 	case <-time.After(listenPause):
 		return true

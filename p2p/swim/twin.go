@@ -135,14 +135,15 @@ func (s *Swim) lookInto(addr string) {
 	after := time.Since(s.started)
 	switch {
 	case err != nil:
-		s.log.Debug("nobody runs with this node's identity where it was claimed", "address", addr, "error", err)
+		s.log.Debug("no process with this node's identity is running at the claimed address", "address", addr, "error", err)
 	case twin.boot == s.boot: // this process itself, at another address
 	case s.yields(twin.boot, uptime, before, after):
-		s.displace(fmt.Errorf("%w: %s has been running at %s for %s. A data directory must not be copied: give this node an empty --data directory and join it anew (--join, --secret-file), or stop the other one for good first",
+		s.displace(fmt.Errorf("%w: %s has been running at %s for %s. Data directories must not be copied: start this node with an empty --data directory and "+
+			"join again (--join, --secret-file), or permanently stop the other one first",
 			ErrIdentityInUse, s.cfg.Self, twin.addrs.Gossip, uptime.Round(time.Second)))
 	default:
 		s.seldom.Do(func() {
-			s.log.Error("another process runs with this node's identity, from a copied data directory; it has to end", "peer", s.cfg.Self, "addrs", twin.addrs)
+			s.log.Error("another process is running with this node's identity, from a copied data directory; it must stop", "peer", s.cfg.Self, "addrs", twin.addrs)
 		})
 	}
 }

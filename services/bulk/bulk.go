@@ -70,7 +70,7 @@ func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone 
 	case s.files <- struct{}{}:
 		defer func() { <-s.files }()
 	default:
-		return done, social.Errorf(social.Overloaded, "the node takes %d files already; send this one to another node, or later", atOnce)
+		return done, social.Errorf(social.Overloaded, "this node is already importing %d files; try another node, or try again later", atOnce)
 	}
 	t := &taking{Service: s, source: source, users: map[string]place{}, posts: map[string]place{}}
 	in := &reader{Reader: bufio.NewReaderSize(text.Saved(file), 64<<10), zone: zone}

@@ -29,7 +29,7 @@ func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ 
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(line, &raw); err != nil {
 		if bytes.Contains(line, []byte(`\\"`)) {
-			return "", nil, social.Errorf(social.Invalid, "the backslashes of the line are doubled, as COPY and mysql --batch do; dump with psql -At or mysql --raw")
+			return "", nil, social.Errorf(social.Invalid, "the line has doubled backslashes, as written by COPY and mysql --batch; dump with psql -At or mysql --raw")
 		}
 		return "", nil, malformed(err)
 	}
@@ -52,7 +52,7 @@ func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ 
 		case isNumber && slices.Contains(idMembers, name):
 			whole, fraction, _ := strings.Cut(text, ".")
 			if strings.Trim(fraction, "0") != "" || strings.ContainsAny(whole, "eE") {
-				return "", nil, social.InvalidField(name, "must be a text or a whole number with all its digits, not %.40s", text)
+				return "", nil, social.InvalidField(name, "must be a string or an exact integer, not %.40s", text)
 			}
 			members[name] = whole
 		case isNumber:
@@ -80,7 +80,7 @@ func parseTime(text string, zone *time.Location) (*time.Time, error) {
 	if n, err := strconv.ParseFloat(text, 64); err == nil {
 		return sinceEpoch(n)
 	}
-	wrong := social.InvalidField("created_at", "%.40q is no time; write 2026-01-31T15:04:05Z, 2026-01-31 15:04:05+00, or the seconds since 1970", text)
+	wrong := social.InvalidField("created_at", "%.40q is not a valid time; use 2026-01-31T15:04:05Z, 2026-01-31 15:04:05+00, or Unix seconds", text)
 	m := timestamp.FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
 		return nil, wrong
@@ -96,7 +96,7 @@ func parseTime(text string, zone *time.Location) (*time.Time, error) {
 	case err != nil:
 		return nil, wrong
 	case zone == nil:
-		return nil, social.InvalidField("created_at", "%q has no time zone; name that of the file with --zone or ?zone=, such as UTC or Europe/Paris", text)
+		return nil, social.InvalidField("created_at", "%q has no time zone; set one with --zone or ?zone=, such as UTC or Europe/Paris", text)
 	case at.Year() < 1970 || at.Year() > 9999:
 		return nil, social.InvalidField("created_at", "must be in the years 1970 to 9999")
 	}
@@ -107,7 +107,7 @@ func parseTime(text string, zone *time.Location) (*time.Time, error) {
 // nanoseconds. A small number is rather a date such as 20240501, or a Julian day.
 func sinceEpoch(n float64) (*time.Time, error) {
 	if !(n >= 1e8 && n < 1e19) {
-		return nil, social.InvalidField("created_at", "as a number must be the seconds since 1970 of a time after 1973, such as 1714564800; write other times as text")
+		return nil, social.InvalidField("created_at", "as a number, must be Unix seconds after 1973, such as 1714564800; write earlier times as strings")
 	}
 	for n >= 1e11 {
 		n /= 1000

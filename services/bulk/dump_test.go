@@ -37,13 +37,13 @@ func TestATimeIsTakenAsDatabasesWriteIt(t *testing.T) {
 			{`null`, "", "2000-01-01 00:00:00"},
 			{`"0000-00-00 00:00:00.000000"`, "", "2000-01-01 00:00:00"},
 			{`"1999-05-01 12:00:00"`, "", "has no time zone"},
-			{`"1999-05-01 12:00:00 CST"`, "UTC", "is no time"},
-			{`"1999-02-30 12:00:00+00"`, "", "is no time"},
-			{`"01/05/1999"`, "UTC", "is no time"},
+			{`"1999-05-01 12:00:00 CST"`, "UTC", "is not a valid time"},
+			{`"1999-02-30 12:00:00+00"`, "", "is not a valid time"},
+			{`"01/05/1999"`, "UTC", "is not a valid time"},
 			{`"1960-05-01 12:00:00Z"`, "", "1970"},
-			{`19990501`, "", "seconds since 1970"},
-			{`2451300.0`, "", "seconds since 1970"},
-			{`"infinity"`, "", "seconds since 1970"},
+			{`19990501`, "", "Unix seconds"},
+			{`2451300.0`, "", "Unix seconds"},
+			{`"infinity"`, "", "Unix seconds"},
 		} {
 			var zone *time.Location
 			if c.zone != "" {

@@ -184,7 +184,7 @@ func (t *taking) user(l *line, field, ref string) (string, error) {
 	if u, known := t.users[ref]; known && u.line < l.number {
 		return u.id, nil
 	}
-	return "", social.InvalidField(field, "names no account that is here or in an earlier line; an account that did not come from this source is written @name")
+	return "", social.InvalidField(field, "does not match an existing account or an earlier line; use @name for an account that is not from this source")
 }
 
 // postOf returns the post that a member of a line names.
@@ -192,5 +192,5 @@ func (t *taking) postOf(l *line, field, ref string) (place, error) {
 	if p, known := t.posts[ref]; known && !p.gone && p.line < l.number {
 		return p, nil
 	}
-	return place{}, social.InvalidField(field, "names no post that is here or in an earlier line; if it was deleted, leave it out")
+	return place{}, social.InvalidField(field, "does not match an existing post or an earlier line; if the post was deleted, omit the reference")
 }

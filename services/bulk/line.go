@@ -45,7 +45,7 @@ func (r *reader) batch() (batch []*line, err error) {
 		r.number++
 		size += len(b)
 		if l := (&line{number: r.number}); long {
-			l.refused = social.Errorf(social.Invalid, "the line has more than %d bytes; write each object on a line of its own", MaxLine)
+			l.refused = social.Errorf(social.Invalid, "the line is longer than %d bytes; put each object on its own line", MaxLine)
 			batch = append(batch, l)
 		} else if b = unwrapped(b); len(b) > 0 {
 			l.refused = l.parse(b, r.zone)
@@ -116,15 +116,15 @@ func malformed(err error) error {
 	case errors.As(err, &kind) && kind.Field != "":
 		return social.InvalidField(kind.Field, "must not be a JSON %s", kind.Value)
 	case isSurplus:
-		return social.InvalidField(strings.Trim(surplus, `"`), "is not known for this type of line")
+		return social.InvalidField(strings.Trim(surplus, `"`), "is not a known field for this type of line")
 	}
-	return social.Errorf(social.Invalid, "must be one JSON object, on a line of its own")
+	return social.Errorf(social.Invalid, "must be one JSON object on its own line")
 }
 
 // checkID checks the id at the source of an account or a post.
 func checkID(id string) error {
 	if id == "" || len(id) > social.MaxSourceID {
-		return social.InvalidField("id", "must be the id at the source, of 1 to %d bytes", social.MaxSourceID)
+		return social.InvalidField("id", "must be the source system's ID, 1 to %d bytes long", social.MaxSourceID)
 	}
 	return nil
 }

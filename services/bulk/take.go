@@ -151,7 +151,7 @@ func (t *taking) newFollow(l *line) ([]store.Mutation, error) {
 	}
 	other, err := t.user(l, "other", l.follow.Other)
 	if err == nil && other == user {
-		err = social.InvalidField("other", "must be another account than user")
+		err = social.InvalidField("other", "must be different from user")
 	}
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (t *taking) quietly(k store.Key, at *time.Time) ([]store.Mutation, error) {
 	m := store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent, Value: schema.Quiet}
 	if at != nil {
 		if at.After(t.Now().Add(time.Minute)) {
-			return nil, social.InvalidField("created_at", "lies in the future")
+			return nil, social.InvalidField("created_at", "is in the future")
 		}
 		m.Fields = []store.FieldValue{schema.Time(schema.FieldSince, *at)}
 	}
@@ -199,7 +199,7 @@ func (t *taking) keepIDs(ctx context.Context, acts []*act, kept map[string]strin
 	}
 	for _, a := range timeless {
 		if a.exists {
-			a.line.refused = social.Errorf(social.Conflict, "the post is being taken from another file at this moment; send this one again")
+			a.line.refused = social.Errorf(social.Conflict, "the post is being imported from another file; send this file again")
 		}
 	}
 	for _, a := range acts {

@@ -59,7 +59,7 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 		switch {
 		case same == nil || l.refused != nil:
 		case same.refused != nil:
-			l.refused = social.InvalidField("id", "is also that of line %d, which was refused", same.number)
+			l.refused = social.InvalidField("id", "is the same as on line %d, which was rejected", same.number)
 		default:
 			l.id = same.id
 			t.users[l.user.ID] = place{id: same.id, line: same.number}
@@ -140,7 +140,7 @@ func (t *taking) claim(ctx context.Context, n *newcomer) error {
 	name := n.name.mutations[0].Key.Sort
 	err := t.Users.Claim(ctx, name, n.account.line.id)
 	if errors.Is(err, store.ErrUnavailable) {
-		err = &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf("whether %s is free cannot be told, since most owners of the name are out of reach; send the line again later", name)}
+		err = &social.Error{Kind: social.Conflict, Field: "username", Detail: fmt.Sprintf("cannot check whether %s is available, because too few of its replicas are reachable; send the line again later", name)}
 	}
 	if social.KindOf(err) == social.Conflict {
 		n.account.line.refused, err = err, nil
@@ -172,7 +172,7 @@ func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) 
 // credentials is users.ImportedCredentials for a line.
 func (t *taking) credentials(l *line, credential crdt.Row) ([]store.FieldValue, []store.Mutation, error) {
 	if strings.HasPrefix(l.user.PasswordHash, "$2") && t.Upgrading() {
-		return nil, nil, social.InvalidField("password_hash", "can be a bcrypt hash once all nodes run this release; send the line again then")
+		return nil, nil, social.InvalidField("password_hash", "can be a bcrypt hash only after all nodes are upgraded; send the line again then")
 	}
 	return users.ImportedCredentials(l.id, credential, l.user.PasswordHash, l.user.Email)
 }

@@ -29,8 +29,8 @@ type Applications struct {
 }
 
 var (
-	errNoKey      = social.Errorf(social.Unauthenticated, "neither the operator token of this cluster nor a valid key of an application; `grapevine applications create NAME` makes one")
-	errKeyRevoked = social.Errorf(social.Unauthenticated, "the key was revoked or has expired; `grapevine applications create NAME` makes another")
+	errNoKey      = social.Errorf(social.Unauthenticated, "not the operator token or a valid application key; create a key with `grapevine applications create NAME`")
+	errKeyRevoked = social.Errorf(social.Unauthenticated, "the key was revoked or has expired; create a new one with `grapevine applications create NAME`")
 )
 
 // Authenticate returns what a key opens. It fails with Unauthenticated unless the key is valid, and
@@ -129,7 +129,7 @@ func (a *Applications) known(ctx context.Context) ([]social.ApplicationKey, erro
 	first := schema.ApplicationKey(schema.KeyKnown, "")
 	entries, err := a.Rows.Scan(ctx, store.Range{Slot: first.Slot, Family: first.Family, Prefix: first.Sort, Limit: maxKeys})
 	if err != nil {
-		return nil, fmt.Errorf("list the keys of applications: %w", err)
+		return nil, fmt.Errorf("list application keys: %w", err)
 	}
 	all := make([]social.ApplicationKey, len(entries))
 	for i, e := range entries {
@@ -153,7 +153,7 @@ func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error
 	}
 	rows, err := a.Rows.GetMany(ctx, keys)
 	if err != nil {
-		return nil, fmt.Errorf("read the revocations of keys: %w", err)
+		return nil, fmt.Errorf("read key revocations: %w", err)
 	}
 	for i := range all {
 		all[i].Revoked = isRevoked(all[i], rows[2*i:])
@@ -192,7 +192,7 @@ func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]soc
 	if r.Key != "" {
 		k, ok := a.Keys.Open(strings.TrimSpace(r.Key), a.Now())
 		if !ok {
-			return nil, nil, social.InvalidField("key", "is no key of this cluster, or has expired; copy all of it")
+			return nil, nil, social.InvalidField("key", "is not a key of this cluster, or has expired; check that you copied the whole key")
 		}
 		return []social.ApplicationKey{describe(k)}, []store.Mutation{listing(describe(k))}, nil
 	}

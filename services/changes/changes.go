@@ -22,7 +22,7 @@ import (
 )
 
 // ErrDraining is returned once the node is being stopped.
-var ErrDraining = errors.New("changes: the node is being stopped")
+var ErrDraining = errors.New("changes: the node is shutting down")
 
 // MaxReaders bounds the readers of a node. Each may hold some megabytes.
 const MaxReaders = 32
@@ -125,7 +125,7 @@ func (s *Service) Open(cursor string, f Filter, group string) (*Reader, error) {
 	types := Types(f.Public)
 	for _, t := range f.Types {
 		if !slices.Contains(types, t) {
-			return nil, social.InvalidField("types", "has %q; it takes %s", t, strings.Join(types, ", "))
+			return nil, social.InvalidField("types", "contains %q; allowed values are %s", t, strings.Join(types, ", "))
 		}
 	}
 	from, err := s.positionOf(cursor)
@@ -138,7 +138,7 @@ func (s *Service) Open(cursor string, f Filter, group string) (*Reader, error) {
 	case s.draining:
 		return nil, ErrDraining
 	case s.readers >= MaxReaders:
-		return nil, social.Errorf(social.Overloaded, "this node has %d readers of changes already; ask another", MaxReaders)
+		return nil, social.Errorf(social.Overloaded, "this node already has %d change feed consumers; try another node", MaxReaders)
 	}
 	s.readers++
 	s.metrics.readers.Inc()

@@ -33,7 +33,7 @@ func (s *Service) Sweep(ctx context.Context, held func(store.IndexRange) ([]stor
 				}
 			}
 			if err != nil {
-				s.cfg.Logger.Debug("old marks of deletions stay for now", "error", err)
+				s.cfg.Logger.Debug("could not remove expired deletion markers; will retry", "error", err)
 			}
 			more = err == nil && len(marks) == marksAtOnce
 		}

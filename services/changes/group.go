@@ -169,11 +169,11 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	ctx, cancel := context.WithTimeout(ctx, groupTime)
 	defer cancel()
 	if cursor == "" {
-		return social.InvalidField("cursor", "is missing; send the last one that you have dealt with")
+		return social.InvalidField("cursor", "is required; send the last cursor that you have processed")
 	}
 	to, err := s.positionOf(cursor)
 	if errors.Is(err, ErrCursor) {
-		return social.InvalidField("cursor", "is none that a reader of changes got")
+		return social.InvalidField("cursor", "is not a valid change feed cursor")
 	}
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (r *Reader) share(ctx context.Context) *batch {
 	defer cancel()
 	places, err := r.s.placesOf(ctx, m.group, len(mine))
 	if err != nil {
-		r.s.cfg.Logger.Debug("the place of a group of readers cannot be read; it will be tried again", "group", m.group, "error", err)
+		r.s.cfg.Logger.Debug("could not read a consumer group's position; will retry", "group", m.group, "error", err)
 		return nil
 	}
 	b := &batch{}

@@ -53,7 +53,7 @@ const (
 // follows the name, behind a zero byte, so earlier releases take the key too.
 func (ks Keys) Encode(k Key) (string, error) {
 	if k.Application == "" || len(k.Application) > maxApplication || !utf8.ValidString(k.Application) || strings.Contains(k.Application, "\x00") {
-		return "", errors.New("the name of an application has 1 to 64 bytes")
+		return "", errors.New("an application name must be 1 to 64 bytes long")
 	}
 	b := []byte{keyVersion, 0}
 	if k.Public {

@@ -11,13 +11,13 @@ type metrics struct {
 func newMetrics(r prometheus.Registerer) *metrics {
 	m := &metrics{
 		readers: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "grapevine_changes_readers", Help: "Readers of the change feed on this node.",
+			Name: "grapevine_changes_readers", Help: "Change feed consumers connected to this node.",
 		}),
 		told: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_changes_told_total", Help: "Changes given to readers on this node.",
+			Name: "grapevine_changes_told_total", Help: "Changes sent to consumers by this node.",
 		}),
 		anew: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_changes_resets_total", Help: "Partitions that readers got anew, since what they missed was no longer kept, or an owner was lost.",
+			Name: "grapevine_changes_resets_total", Help: "Partitions sent again as a snapshot, because the consumer fell too far behind or an owner was lost.",
 		}),
 	}
 	if r != nil {

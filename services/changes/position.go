@@ -13,7 +13,7 @@ import (
 )
 
 // ErrCursor is returned for a cursor that no node issued.
-var ErrCursor = errors.New("changes: not a cursor of the change feed")
+var ErrCursor = errors.New("changes: invalid change feed cursor")
 
 // mark is how much a reader has been told of a partition.
 type mark struct {

@@ -60,7 +60,7 @@ func (s *Service) conceal(ctx context.Context, changes []told) error {
 		}
 		rows, err := s.cfg.Rows.GetMany(ctx, keys)
 		if err != nil && !errors.Is(err, store.ErrUnavailable) {
-			return fmt.Errorf("read what posts answer: %w", err)
+			return fmt.Errorf("read parent posts: %w", err)
 		}
 		for i, r := range some {
 			if i < len(rows) && s.isPublic(ctx, store.Entry{Key: keys[i], Row: rows[i]}) {

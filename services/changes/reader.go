@@ -226,7 +226,7 @@ func (r *Reader) run(ctx context.Context) {
 		case p := <-r.polls:
 			b, err := r.take(p)
 			if err != nil && ctx.Err() == nil {
-				r.s.cfg.Logger.Debug("a node did not tell of changes; its partitions will be asked for again", "node", p.node, "error", err)
+				r.s.cfg.Logger.Debug("could not get changes from a node; will retry its partitions", "node", p.node, "error", err)
 			}
 			if !r.give(ctx, b) {
 				return

@@ -53,7 +53,7 @@ type part struct {
 }
 
 // errMoved is returned if the node ceased to serve a partition while it was read.
-var errMoved = errors.New("changes: this node serves the partition no more")
+var errMoved = errors.New("changes: this node no longer serves the partition")
 
 func newScan(s *Service, r request, marks position) *scan {
 	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter, s.cfg.Now)}

@@ -171,7 +171,7 @@ func (s *Service) listed(ctx context.Context, who social.Identity, last []entry)
 	}
 	marks, err := s.rows.GetMany(ctx, keys)
 	if err != nil {
-		return nil, fmt.Errorf("read how far %s has read: %w", who.User, err)
+		return nil, fmt.Errorf("read the read markers of %s: %w", who.User, err)
 	}
 	for i, e := range last {
 		if e.unread = e.By != who.User && e.id > schema.ReadTo(marks[2*i]); e.id > schema.ReadTo(marks[2*i+1]) {
@@ -260,7 +260,7 @@ func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string
 		return err
 	}
 	if _, ok := social.SlotOf(upTo); upTo != "" && !ok {
-		return social.InvalidField("up_to", "must be the id of a post of the conversation")
+		return social.InvalidField("up_to", "must be the ID of a post in the conversation")
 	}
 	if upTo == "" || upTo > newest {
 		upTo = newest
@@ -268,7 +268,7 @@ func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string
 	key := schema.ConversationRead(who.User, id)
 	row, err := s.rows.Get(ctx, key)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return fmt.Errorf("read how far %s has read: %w", who.User, err)
+		return fmt.Errorf("read the read markers of %s: %w", who.User, err)
 	}
 	return s.mark(ctx, store.Mutation{Key: key, Op: store.Put, Value: []byte(max(upTo, schema.ReadTo(row)))})
 }

@@ -53,19 +53,19 @@ func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
 func (d *derivation) one(ctx context.Context, k store.Key) error {
 	row, late, err := d.late(ctx, k)
 	if err != nil {
-		return fmt.Errorf("whether %s is of a deleted account: %w", k, err)
+		return fmt.Errorf("check whether %s belongs to a deleted account: %w", k, err)
 	}
 	if late {
 		return nil
 	}
 	if err := d.follow(ctx, k, row); err != nil {
-		return fmt.Errorf("consequences of %s: %w", k, err)
+		return fmt.Errorf("fan out %s: %w", k, err)
 	}
 	if err := d.withhold(ctx, store.Entry{Key: k, Row: row}); err != nil {
-		return fmt.Errorf("whether %s is counted: %w", k, err)
+		return fmt.Errorf("check whether %s is counted: %w", k, err)
 	}
 	if err := d.tell(ctx, k); err != nil {
-		return fmt.Errorf("whom to tell of %s: %w", k, err)
+		return fmt.Errorf("find recipients of %s: %w", k, err)
 	}
 	return nil
 }

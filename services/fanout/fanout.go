@@ -287,9 +287,9 @@ func (w *Worker) save(ctx context.Context, saved uint64) uint64 {
 	case errors.Is(err, context.Canceled):
 		return saved
 	case err != nil && !w.unsaved: // logged once, since it may last while the disk is full
-		w.cfg.Logger.Warn("fan-out cannot save its cursor; after a restart it repeats what it has done", "cursor", at, "err", err)
+		w.cfg.Logger.Warn("fan-out cannot save its cursor; it will repeat some work after a restart", "cursor", at, "err", err)
 	case err == nil && w.unsaved:
-		w.cfg.Logger.Info("fan-out saves its cursor again", "cursor", at)
+		w.cfg.Logger.Info("fan-out can save its cursor again", "cursor", at)
 	}
 	if w.unsaved = err != nil; w.unsaved {
 		return saved

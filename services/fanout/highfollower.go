@@ -17,7 +17,7 @@ import (
 // explains why no post is lost in between.
 
 // errTooMany stops a delivery at the push limit.
-var errTooMany = errors.New("more followers than posts are pushed to")
+var errTooMany = errors.New("too many followers to fan out posts")
 
 // deliver adds a post to the homes of its readers, or removes it if entry is false. Listed is its
 // author post row.

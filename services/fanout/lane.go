@@ -270,7 +270,7 @@ func (w *Worker) settle(ctx context.Context, items []*item) bool {
 			return false
 		case permanent(err) && len(items) == 1:
 			w.metrics.passed.Inc()
-			w.cfg.Logger.Error("fan-out passes a change that it cannot act on",
+			w.cfg.Logger.Error("fan-out skipped a change that it cannot process",
 				"seq", items[0].seq, "dot", items[0].seen.Dot, "keys", items[0].keys, "err", err)
 			return true
 		case permanent(err):
@@ -281,7 +281,7 @@ func (w *Worker) settle(ctx context.Context, items []*item) bool {
 		if pause >= warnPause {
 			level = slog.LevelWarn
 		}
-		w.cfg.Logger.Log(ctx, level, "fan-out will try again", "partition", items[0].seen.Partition,
+		w.cfg.Logger.Log(ctx, level, "fan-out failed; will retry", "partition", items[0].seen.Partition,
 			"changes", len(items), "in", pause, "err", err)
 		select {
 		case <-ctx.Done():

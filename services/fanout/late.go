@@ -71,7 +71,7 @@ func (d *derivation) departed(user string) (bool, error) {
 }
 
 // errDoubt postpones the consequences of one row.
-var errDoubt = errors.New("what the row lies under may still arrive")
+var errDoubt = errors.New("the parent row may still arrive")
 
 // doubtFor is how long a row may be in doubt. Its change holds back the cursor meanwhile.
 const doubtFor = 10 * time.Minute

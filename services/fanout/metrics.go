@@ -21,16 +21,16 @@ func newMetrics(r prometheus.Registerer, pending func() float64) *metrics {
 		return factory.NewCounter(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "fanout", Name: name, Help: help})
 	}
 	factory.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "grapevine", Subsystem: "fanout", Name: "pending_changes",
-		Help: "Changes of the log whose consequences are not known to be written, by this node or another, and those that were not read yet."}, pending)
+		Help: "Changes in the log that are unread, or whose fan-out has not been confirmed by any node."}, pending)
 	return &metrics{
-		writes:    counter("writes_total", "Writes of consequences that were acknowledged."),
+		writes:    counter("writes_total", "Acknowledged fan-out writes."),
 		mutations: counter("mutations_total", "Rows that these writes put or removed."),
-		errors:    counter("errors_total", "Attempts that failed and are made again."),
-		passed:    counter("passed_total", "Changes given up because they cannot be acted on; see the log."),
-		takenOver: counter("taken_over_total", "Changes of partitions that another node led when they came."),
-		mended:    counter("mended_total", "Derived rows that differed from their source or named a deleted account when they were looked at once more, and were put or removed."),
+		errors:    counter("errors_total", "Failed attempts that will be retried."),
+		passed:    counter("passed_total", "Changes skipped because they cannot be processed; see the log."),
+		takenOver: counter("taken_over_total", "Changes in partitions that another node was leading when they arrived."),
+		mended:    counter("mended_total", "Derived rows that were repaired because they differed from their source or referred to a deleted account."),
 		delay: factory.NewHistogram(prometheus.HistogramOpts{Namespace: "grapevine", Subsystem: "fanout", Name: "delay_seconds",
-			Help:    "Time from reading a change to the acknowledgement of its consequences.",
+			Help:    "Time from reading a change until its fan-out is acknowledged.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8)}),
 	}
 }

@@ -152,7 +152,7 @@ func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.B
 
 // errStillBorne makes fan-out retry: the write that gave the account the lost name has a
 // later timestamp than the renaming, and so overrode it.
-var errStillBorne = errors.New("the account bears the lost name again")
+var errStillBorne = errors.New("the account has its original name again")
 
 // substitute claims a replacement name for a user who lost one, and returns it.
 func (d *derivation) substitute(ctx context.Context, lost, user string) (string, error) {
@@ -175,7 +175,7 @@ func (d *derivation) substitute(ctx context.Context, lost, user string) (string,
 			return name, nil // claimed before an interruption, or by another node just now
 		}
 	}
-	return "", fmt.Errorf("no substitute for the name %s is free", lost)
+	return "", fmt.Errorf("no replacement for the name %s is available", lost)
 }
 
 // former releases a user's former name by ending the claims older than the renaming. The

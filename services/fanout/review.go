@@ -77,7 +77,7 @@ type review struct {
 func newReview(ctx context.Context, w *Worker) (*review, error) {
 	after, err := w.cfg.Log.Cursor(ctx, reviewer)
 	if err != nil {
-		return nil, fmt.Errorf("cursor of the review of reverse index rows: %w", err)
+		return nil, fmt.Errorf("reverse index repair cursor: %w", err)
 	}
 	r := &review{worker: w, after: after, more: true, saved: noCursor}
 	r.save(ctx)
@@ -207,7 +207,7 @@ func (r *review) mend(ctx context.Context, looks []look, find check) {
 	for chunk := range slices.Chunk(looks, reviewChunk) {
 		wrong, ms, again := find(ctx, chunk)
 		if err := r.worker.out.send(ctx, ms); err != nil {
-			r.worker.cfg.Logger.Debug("rows will be mended later", "rows", len(ms), "err", err)
+			r.worker.cfg.Logger.Debug("could not repair rows; will retry", "rows", len(ms), "err", err)
 			again = append(again, wrong...)
 		} else {
 			r.worker.metrics.mended.Add(float64(len(ms)))

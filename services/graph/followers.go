@@ -33,7 +33,7 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other s
 	}
 	rows, err := s.between(ctx, schema.Following(id, who.User))
 	if err == nil && !rows[0].Exists() {
-		err = social.Errorf(social.NotFound, "%.40q does not ask to follow you", other)
+		err = social.Errorf(social.NotFound, "%.40q has not requested to follow you", other)
 	}
 	return err
 }

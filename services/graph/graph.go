@@ -78,15 +78,15 @@ func New(cfg Config) (*Service, error) {
 	}
 	hidden, err := cache.New(cfg.CacheBytes, weighHidden)
 	if err != nil {
-		return nil, fmt.Errorf("make cache of blocks: %w", err)
+		return nil, fmt.Errorf("create block cache: %w", err)
 	}
 	follows, err := cache.New(cfg.CacheBytes, weighFollowed)
 	if err != nil {
-		return nil, fmt.Errorf("make cache of follows: %w", err)
+		return nil, fmt.Errorf("create follow cache: %w", err)
 	}
 	counts, err := cache.New(cfg.CacheBytes, weighCounted)
 	if err != nil {
-		return nil, fmt.Errorf("make cache of counts: %w", err)
+		return nil, fmt.Errorf("create count cache: %w", err)
 	}
 	hidden.Subscribe(cfg.Subscriptions, schema.FamilyBlock, schema.FamilyBlockedBy, schema.FamilyMute)
 	follows.Subscribe(cfg.Subscriptions, schema.FamilyFollowing)
@@ -219,7 +219,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, ref string) (str
 		return "", err
 	}
 	if id != who.User {
-		return "", social.Errorf(social.Forbidden, "an account's relations are its own: use its own token")
+		return "", social.Errorf(social.Forbidden, "only the account itself can access these relationships; use its token")
 	}
 	return id, nil
 }
@@ -235,7 +235,7 @@ func (s *Service) pair(ctx context.Context, who social.Identity, ref, other, fie
 		return "", err
 	}
 	if id == who.User {
-		return "", social.InvalidField(field, "must be another account than your own")
+		return "", social.InvalidField(field, "must not be your own account")
 	}
 	return id, nil
 }

@@ -56,7 +56,7 @@ func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, e
 		}
 	}
 	return nil, social.Errorf(social.NotFound,
-		"there is no path of at most %d follows, among up to %d follows looked at from each end", social.MaxPathSteps, MaxPathEdges)
+		"no path of at most %d follows was found after examining up to %d follows from each end", social.MaxPathSteps, MaxPathEdges)
 }
 
 // reach is the state of the search from one end.

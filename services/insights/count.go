@@ -179,7 +179,7 @@ func (n *counting) each(r store.Range, visit func(store.Entry) error) error {
 		}
 		for _, e := range page {
 			if err := visit(e); err != nil {
-				n.cfg.Logger.Error("a row cannot be counted", "key", e.Key, "error", err)
+				n.cfg.Logger.Error("could not count a row", "key", e.Key, "error", err)
 			}
 		}
 		if err := n.rest(); err != nil || len(page) < pageRows {

@@ -81,7 +81,7 @@ func (c *Counter) Run(ctx context.Context) {
 			began := time.Now()
 			figures, err := c.count(ctx, t.partition, t.span)
 			if err != nil && !errors.Is(err, store.ErrUnavailable) && ctx.Err() == nil {
-				c.cfg.Logger.Warn("a partition cannot be counted", "partition", t.partition, "error", err)
+				c.cfg.Logger.Warn("could not count a partition", "partition", t.partition, "error", err)
 			}
 			if err == nil {
 				t.figures = figures
@@ -102,7 +102,7 @@ func (c *Counter) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
 	}
 	over := spanOf(r.By, time.UnixMilli(r.Now))
 	if over.by == "" {
-		return nil, fmt.Errorf("insights: periods of another build: %.20q", r.By)
+		return nil, fmt.Errorf("insights: periods from a different version: %.20q", r.By)
 	}
 	a := answer{Figures: newFigures(over)}
 	versions := c.cfg.Versions()

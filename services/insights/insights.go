@@ -110,7 +110,7 @@ func (s *Service) ask(ctx context.Context, node string, r request, over span) (a
 		err = bounded.Unmarshal(reply, &a)
 	}
 	if err == nil && (a.Figures == nil || !a.Figures.fits(over) || a.Counting < 0 || a.Counting > len(r.Partitions)) {
-		err = errors.New("the answer does not fit the question")
+		err = errors.New("the response does not match the request")
 	}
 	if err != nil {
 		return a, fmt.Errorf("insights of %s: %w", node, err)

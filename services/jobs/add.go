@@ -43,7 +43,7 @@ func (s *Service) Ordered(ctx context.Context, who social.Identity, queue, once 
 	return schema.Perform(ctx, s.once(who, queue, once), func(ctx context.Context, id string) (social.Job, error) {
 		return s.Get(ctx, who, id)
 	}, func(schema.Remember) (social.Job, error) {
-		return social.Job{}, social.Errorf(social.NotFound, "no job was made with the key")
+		return social.Job{}, social.Errorf(social.NotFound, "no job was created with the key")
 	})
 }
 
@@ -54,7 +54,7 @@ func (s *Service) AddBatch(ctx context.Context, who social.Identity, queue, once
 		return nil, err
 	}
 	if len(jobs) < 1 || len(jobs) > social.MaxJobsAdded {
-		return nil, social.InvalidField("jobs", "must have 1 to %d jobs; send more in several requests", social.MaxJobsAdded)
+		return nil, social.InvalidField("jobs", "must have 1 to %d jobs; split larger batches into several requests", social.MaxJobsAdded)
 	}
 	if once != "" && s.cfg.Upgrading() { // an earlier release cannot tell the age of the key, and would forget it
 		return nil, social.ErrUpgrading
@@ -154,7 +154,7 @@ func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember)
 			return nil, fmt.Errorf("add jobs to %s: %w", queue, err)
 		}
 	}
-	return nil, social.Errorf(social.Overloaded, "the queue, or what the job needs, is changing; try again")
+	return nil, social.Errorf(social.Overloaded, "the queue or a resource of the job changed concurrently; try again")
 }
 
 // records returns the jobs of a batch as they are stored. Their ids ascend.

@@ -83,7 +83,7 @@ func NewBroker(cfg BrokerConfig) *Broker {
 	}
 	b.metrics = newMetrics(cfg.Metrics, b)
 	b.log = logtail.New(logtail.Config{
-		Log: cfg.Log, Consumer: consumer, Name: "the job server", Logger: cfg.Logger,
+		Log: cfg.Log, Consumer: consumer, Name: "the job broker", Logger: cfg.Logger,
 		Families: []store.Family{schema.FamilyJobPlace, schema.FamilySchedule, schema.FamilyQueue},
 		Chunk:    readChunk, Take: b.follow, Tend: b.tend, Due: b.due, Wake: b.wakeups,
 	})
@@ -208,7 +208,7 @@ func (b *Broker) note(e store.Entry) *queue {
 	case p.State == social.JobLeased && e.Row.Exists():
 		until, err := schema.DecodeLease(e.Row)
 		if err != nil {
-			b.cfg.Logger.Error("a lease cannot be read, so its job returns", "key", e.Key, "err", err)
+			b.cfg.Logger.Error("could not read a lease; returning its job to the queue", "key", e.Key, "err", err)
 		}
 		if b.leases.set(e.Key, until.Add(grace)) {
 			q.leased++
@@ -238,7 +238,7 @@ func (b *Broker) noteSchedule(e store.Entry) {
 	}
 	if err != nil {
 		b.schedules.remove(e.Key)
-		b.cfg.Logger.Warn("a schedule makes no more jobs", "key", e.Key, "err", err)
+		b.cfg.Logger.Warn("a schedule stopped creating jobs", "key", e.Key, "err", err)
 		return
 	}
 	b.schedules.set(e.Key, after)
@@ -254,7 +254,7 @@ func (b *Broker) due(ctx context.Context) time.Duration {
 	b.mu.Unlock()
 	err := errors.Join(b.refresh(ctx, recheck), b.refill(ctx))
 	if err != nil {
-		b.cfg.Logger.Debug("places of jobs are read later", "err", err)
+		b.cfg.Logger.Debug("could not read the job index; will retry", "err", err)
 		b.recheckLater(recheck...)
 		return logtail.Beat
 	}

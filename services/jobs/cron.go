@@ -94,7 +94,7 @@ func parseCron(user string, s social.JobSchedule) (t timetable, err error) {
 		text, named = m[1], m[2]
 	}
 	if named != "" && zone != "UTC" && zone != named {
-		return t, social.InvalidField("zone", "is not the zone that cron names; leave one of them out")
+		return t, social.InvalidField("zone", "differs from the zone in cron; specify only one of them")
 	}
 	zone = cmp.Or(named, zone)
 	if t.zone, err = time.LoadLocation(zone); err != nil || zone == "Local" {
@@ -109,7 +109,7 @@ func parseCron(user string, s social.JobSchedule) (t timetable, err error) {
 		return t, nil
 	}
 	if text == "@REBOOT" {
-		return t, social.InvalidField("cron", "@reboot names no time, since a cluster outlives its nodes; have your program add a job when it starts")
+		return t, social.InvalidField("cron", "@reboot is not supported in a cluster; have your program add a job when it starts")
 	}
 	if err := t.parse(strings.Fields(cmp.Or(cronWords[text], text)), user+"/"+s.Queue+"/"+s.Name); err != nil {
 		return t, social.InvalidField("cron", "must be a cron expression, such as 30 6 * * MON for Mondays at 6:30, or @hourly: %v", err)
@@ -126,7 +126,7 @@ func (t *timetable) parse(fields []string, seed string) error {
 		fields = append(fields, "*")
 	}
 	if len(fields) != len(cronFields) {
-		return errors.New("it has five fields, and may have seconds before them and a year after them")
+		return errors.New("it needs five fields, with optional seconds before them and an optional year after them")
 	}
 	wild := func(field int) bool { return strings.ContainsAny(fields[field][:1], "*?") }
 	// As in Vixie cron, either day counts if neither begins with a star.
@@ -137,7 +137,7 @@ func (t *timetable) parse(fields []string, seed string) error {
 		for n, item := range items {
 			var ok bool
 			if items[n], ok = t.translate(i, item); !ok {
-				return fmt.Errorf("%q is no %s (%d to %d)", item, cronFields[i].name, cronFields[i].min, cronFields[i].max)
+				return fmt.Errorf("%q is not a valid %s (%d to %d)", item, cronFields[i].name, cronFields[i].min, cronFields[i].max)
 			}
 		}
 		fields[i] = strings.Join(items, ",")

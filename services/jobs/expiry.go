@@ -44,7 +44,7 @@ func (b *Broker) startDue(ctx context.Context, a *timers, now time.Time, do func
 func (b *Broker) run(ctx context.Context, row store.Key, do func(context.Context, store.Key) error) {
 	err := do(ctx, row)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrExists) {
-		b.cfg.Logger.Warn("what is due of a queue is done later", "row", row.Sort, "err", err)
+		b.cfg.Logger.Warn("could not process a queue's expired leases and schedules; will retry", "row", row.Sort, "err", err)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -87,7 +87,7 @@ func (b *Broker) expire(ctx context.Context, place store.Key) error {
 		return b.moves.drop(ctx, user, queue, p)
 	}
 	j.Attempts, j.Lease = attemptOf(p.Lease), p.Lease
-	fail(&j, "the lease ran out: the worker neither finished nor extended it", now)
+	fail(&j, "the lease expired: the worker neither finished nor extended it", now)
 	err = b.moves.step(ctx, user, p, &j)
 	if err == nil {
 		b.metrics.expired.Inc()

@@ -23,7 +23,7 @@ const (
 	leaseText = 13
 )
 
-var errMalformed = errors.New("jobs: malformed request of a node")
+var errMalformed = errors.New("jobs: malformed request from a peer")
 
 // Answer serves a request that a Service on any node has sent.
 func (b *Broker) Answer(ctx context.Context, request []byte) ([]byte, error) {

@@ -86,10 +86,10 @@ func dueAt(wanted, now time.Time) time.Time {
 // which is deeper in them.
 func checkJSON(field string, value json.RawMessage, most int) error {
 	if _, err := social.JSON([][][][]json.RawMessage{{{{value}}}}); err != nil || len(value) == 0 {
-		return social.InvalidField(field, "must be JSON, with less than 10,000 levels")
+		return social.InvalidField(field, "must be JSON nested fewer than 10,000 levels deep")
 	}
 	if len(value) > most {
-		return social.InvalidField(field, "must have at most %d bytes of JSON; keep more in a file, and send its id", most)
+		return social.InvalidField(field, "must be at most %d bytes of JSON; store larger data in a file and send its ID", most)
 	}
 	return nil
 }
@@ -97,13 +97,13 @@ func checkJSON(field string, value json.RawMessage, most int) error {
 // checkQueue checks that who may have a queue with this name.
 func checkQueue(who social.Identity, queue string) error {
 	if who.Anonymous() {
-		return social.Errorf(social.Unauthenticated, "log in to keep jobs")
+		return social.Errorf(social.Unauthenticated, "log in to use jobs")
 	}
 	if who.Queue != "" && who.Queue != queue {
 		return social.Errorf(social.Forbidden, "the token is for the queue %s; create another one for this queue", who.Queue)
 	}
 	if !isName(queue) {
-		return social.InvalidField("queue", "must have 1 to %d of a-z, A-Z, 0-9, point, - and _", social.MaxQueueName)
+		return social.InvalidField("queue", "must be 1 to %d characters from a-z, A-Z, 0-9, period, - and _", social.MaxQueueName)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func isCursor(user, queue string, state social.JobState, text string) bool {
 // places returns a page of the places of one state, and the cursor of the next page, if any.
 func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, cut social.Cut) (_ []store.Entry, next string, _ error) {
 	if !isCursor(user, queue, state, cut.Cursor) {
-		return nil, "", social.InvalidField("cursor", "is not one that a page of this list gave as next")
+		return nil, "", social.InvalidField("cursor", "is not a valid cursor for this list")
 	}
 	ended := state == social.JobDone || state == social.JobDead
 	places, err := s.cfg.Rows.Scan(ctx, schema.JobPlaces(user, queue, state, cut.Cursor, ended, cut.Limit+1))
@@ -112,7 +112,7 @@ func (s *Service) inPlaces(ctx context.Context, user string, places []store.Entr
 // Queues lists the queues of who by name, with the number of their jobs.
 func (s *Service) Queues(ctx context.Context, who social.Identity) ([]social.Queue, error) {
 	if who.Anonymous() {
-		return nil, social.Errorf(social.Unauthenticated, "log in to keep jobs")
+		return nil, social.Errorf(social.Unauthenticated, "log in to use jobs")
 	}
 	rows, err := s.cfg.Rows.Scan(ctx, schema.Of(schema.FamilyQueue, who.User, "", false, 2*social.MaxQueues))
 	if err != nil {

@@ -18,7 +18,7 @@ const (
 
 func newEvents(r prometheus.Registerer) *prometheus.CounterVec {
 	events := promauto.With(r).NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "jobs", Name: "events_total",
-		Help: "What programs told this node of jobs: added, done, failed (and due again), dead (given up), snoozed (put off without using an attempt)."}, []string{"event"})
+		Help: "Job events on this node: added, done, failed (will be retried), dead (no more retries), snoozed (postponed without using an attempt)."}, []string{"event"})
 	// Create each series at 0: rates and alerts miss the first event of a series that begins
 	// with it.
 	for _, event := range []string{added, done, failed, died, snoozed} {
@@ -41,13 +41,13 @@ func newMetrics(r prometheus.Registerer, b *Broker) *metrics {
 	counter := func(name, help string) prometheus.Counter {
 		return factory.NewCounter(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "jobs", Name: name, Help: help})
 	}
-	gauge("leased", "Jobs that workers have, of the partitions that this node leads.",
+	gauge("leased", "Leased jobs in the partitions that this node leads.",
 		func() float64 { return float64(len(b.leases.entries)) })
-	gauge("oldest_due_seconds", "For how long the job has been due that waits longest, of the partitions that this node leads, 0 when none is. Paused queues do not count.",
+	gauge("oldest_due_seconds", "Age of the oldest due job in the partitions that this node leads, or 0. Paused queues are excluded.",
 		func() float64 { return b.oldest().Seconds() })
 	return &metrics{
-		leased:  counter("leased_total", "Jobs that this node gave to workers."),
-		expired: counter("expired_total", "Jobs that this node took back because their lease ran out."),
+		leased:  counter("leased_total", "Jobs that this node leased to workers."),
+		expired: counter("expired_total", "Jobs that this node requeued because their lease expired."),
 	}
 }
 

@@ -40,7 +40,7 @@ func (s *Service) requeue(ctx context.Context, who social.Identity, id string, c
 			return social.Job{}, err
 		}
 		if len(at.leases) > 0 {
-			return social.Job{}, social.Errorf(social.Conflict, "a worker has the job: wait until it ends, or its lease runs out")
+			return social.Job{}, social.Errorf(social.Conflict, "the job is leased; wait until it finishes or its lease expires")
 		}
 		j, err := change(at.JobRecord)
 		if err != nil {
@@ -51,7 +51,7 @@ func (s *Service) requeue(ctx context.Context, who social.Identity, id string, c
 			return shown(j, time.Time{}), nil
 		}
 		if !errors.Is(err, store.ErrNotFound) {
-			return social.Job{}, fmt.Errorf("send job %s again: %w", id, err)
+			return social.Job{}, fmt.Errorf("retry job %s: %w", id, err)
 		}
 	}
 	return social.Job{}, errContended()
@@ -77,7 +77,7 @@ func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cur
 		return done, err
 	}
 	if !isCursor(who.User, queue, social.JobDead, cursor) {
-		return done, social.InvalidField("after", "is not one that an earlier reply gave as next; leave it out to begin anew")
+		return done, social.InvalidField("after", "is not a valid next value; omit it to start again")
 	}
 	began, now := s.cfg.Now(), s.now(ctx, who)
 	for done.Next = cursor; ; {
@@ -192,5 +192,5 @@ func (s *Service) locate(ctx context.Context, who social.Identity, id string) (l
 }
 
 func errContended() error {
-	return social.Errorf(social.Overloaded, "workers take and return the job too fast; try again")
+	return social.Errorf(social.Overloaded, "the job's state is changing too quickly; try again")
 }

@@ -33,7 +33,7 @@ func checkOpen(who social.Identity, queue string) error {
 	if err := checkQueue(who, queue); err != nil || !isOwn(queue) {
 		return err
 	}
-	return social.InvalidField("queue", "names that begin with %q are for what the cluster does itself; choose another", social.OwnQueues)
+	return social.InvalidField("queue", "names that start with %q are reserved; choose another", social.OwnQueues)
 }
 
 // ownQueues says, for the cluster's own queues of one name, when each has a job that is due.
@@ -122,7 +122,7 @@ func (w worker) run(ctx context.Context) {
 			continue
 		}
 		if err := w.next(store.WithRequest(ctx, &store.Request{}), who); err != nil && ctx.Err() == nil {
-			w.broker.cfg.Logger.Warn("a job of the cluster is done later", "queue", w.queue, "err", err)
+			w.broker.cfg.Logger.Warn("a built-in job failed; will retry", "queue", w.queue, "err", err)
 			select {
 			case <-time.After(repeat):
 			case <-ctx.Done():
@@ -149,7 +149,7 @@ func (w worker) next(ctx context.Context, who social.Identity) error {
 	default:
 		if failed == nil {
 			_, err = w.Complete(ctx, who, job.ID, job.Lease, result)
-		} else if _, err = w.Fail(ctx, who, job.ID, job.Lease, "the cluster could not do it; the log of a node says why", nil); err == nil {
+		} else if _, err = w.Fail(ctx, who, job.ID, job.Lease, "internal error; see the node logs", nil); err == nil {
 			err = failed
 		}
 	}

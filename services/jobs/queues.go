@@ -63,7 +63,7 @@ func (s *Service) inQueue(ctx context.Context, user, queue string, w store.Write
 			return err
 		}
 	}
-	return social.Errorf(social.Overloaded, "the queue comes and goes too fast; try again")
+	return social.Errorf(social.Overloaded, "the queue is being created and deleted concurrently; try again")
 }
 
 // present returns the mutation that changes nothing, but makes a write fail without the queue.
@@ -76,7 +76,7 @@ func (s *Service) open(ctx context.Context, user, queue string) error {
 		return err
 	}
 	if n >= social.MaxQueues && !isOwn(queue) {
-		return social.Errorf(social.Conflict, "you have %d queues: use one of them, or delete one", n)
+		return social.Errorf(social.Conflict, "you have reached the limit of %d queues; use one of them, or delete one", n)
 	}
 	_, err = s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.Queue(user, queue), Op: store.Put, If: store.IfAbsent}}})
 	if errors.Is(err, store.ErrExists) {

@@ -46,7 +46,7 @@ func withLease(j schema.JobRecord, leased []store.Entry) (social.Job, error) {
 // record returns the row of one of who's jobs, or NotFound.
 func (s *Service) record(ctx context.Context, who social.Identity, id string) (schema.JobRecord, error) {
 	if who.Anonymous() {
-		return schema.JobRecord{}, social.Errorf(social.Unauthenticated, "log in to keep jobs")
+		return schema.JobRecord{}, social.Errorf(social.Unauthenticated, "log in to use jobs")
 	}
 	row, err := s.cfg.Rows.Get(ctx, schema.Job(who.User, id))
 	if errors.Is(err, store.ErrNotFound) {

@@ -17,7 +17,7 @@ func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in socia
 		return none, err
 	}
 	if !isName(in.Name) {
-		return none, social.InvalidField("name", "must have 1 to %d of a-z, A-Z, 0-9, point, - and _", social.MaxQueueName)
+		return none, social.InvalidField("name", "must be 1 to %d characters from a-z, A-Z, 0-9, period, - and _", social.MaxQueueName)
 	}
 	if err := checkJSON("payload", in.Payload, social.MaxJobPayload); err != nil {
 		return none, err
@@ -44,7 +44,7 @@ func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in socia
 		}
 	}
 	if len(others) >= social.MaxSchedules {
-		return none, social.Errorf(social.Conflict, "the queue has %d schedules: delete one first", len(others))
+		return none, social.Errorf(social.Conflict, "the queue has reached the limit of %d schedules; delete one first", len(others))
 	}
 	return in, s.inQueue(ctx, who.User, in.Queue, store.Write{Serial: true, Mutations: []store.Mutation{
 		schema.NewSchedule(who.User, in, now), present(who.User, in.Queue),

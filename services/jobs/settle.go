@@ -162,7 +162,7 @@ func (s *Service) settled(ctx context.Context, who social.Identity, said schema.
 }
 
 func errLeaseEnded() error {
-	return &social.Error{Kind: social.Conflict, Field: "lease", Detail: "has ended: the job went back to its queue, and another worker may have it; drop it, and lease the next"}
+	return &social.Error{Kind: social.Conflict, Field: "lease", Detail: "has expired: the job is back in its queue and another worker may have it; drop it and lease the next one"}
 }
 
 // Extend makes a lease end that long from now.

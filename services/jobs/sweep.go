@@ -33,7 +33,7 @@ func (b *Broker) sweepSometimes(ctx context.Context) {
 				b.sweep(ctx, user, queue, social.JobDead, now.Add(-social.DeadJobs), social.MaxDeadJobs))
 		})
 		if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
-			b.cfg.Logger.Warn("ended jobs are removed later", "err", err)
+			b.cfg.Logger.Warn("could not remove finished jobs; will retry", "err", err)
 		}
 	})
 }

@@ -17,7 +17,7 @@ type timetable struct {
 	recent    bool // an earlier release cannot read the expression
 }
 
-var errNoTime = social.InvalidField("cron", "names no time to come; check the day, the month and the year")
+var errNoTime = social.InvalidField("cron", "never matches a future time; check the day, month and year")
 
 // nextTime returns the first time after another at which a schedule of a user makes a job.
 func nextTime(user string, s social.JobSchedule, after time.Time) (time.Time, error) {

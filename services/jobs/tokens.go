@@ -92,7 +92,7 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 			return none, fmt.Errorf("count the tokens of %s: %w", queue, err)
 		}
 		if n >= social.MaxWorkerTokens {
-			return none, social.Errorf(social.Conflict, "the queue has %d tokens: revoke one first", n)
+			return none, social.Errorf(social.Conflict, "the queue has reached the limit of %d tokens; revoke one first", n)
 		}
 		slot, _ := social.SlotOf(who.User)
 		id := social.OrderedID(slot, s.cfg.Now())

@@ -70,7 +70,7 @@ func (s *Service) Create(ctx context.Context, who social.Identity, in social.New
 }
 
 func (s *Service) make(ctx context.Context, who social.Identity, id, title string, remember schema.Remember) (social.List, error) {
-	if err := s.room(ctx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists: delete one first"); err != nil {
+	if err := s.room(ctx, schema.Of(schema.FamilyList, who.User, "", false, social.MaxLists), "lists, which is the limit; delete one first"); err != nil {
 		return social.List{}, err
 	}
 	l := social.List{ID: id, Title: title, CreatedAt: social.TimeOf(id)}
@@ -157,7 +157,7 @@ func (s *Service) check(who social.Identity, title string) error {
 		return social.InvalidField("title", "must be valid UTF-8 without control characters")
 	}
 	if n := utf8.RuneCountInString(title); n > social.MaxListTitle || !text.Seen(title) {
-		return social.InvalidField("title", "must have 1 to %d characters, and something that can be seen", social.MaxListTitle)
+		return social.InvalidField("title", "must have 1 to %d characters, and must not be blank", social.MaxListTitle)
 	}
 	return nil
 }
@@ -183,6 +183,6 @@ func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
 	return nil
 }
 
-func anonymous() error { return social.Errorf(social.Unauthenticated, "log in to keep lists") }
+func anonymous() error { return social.Errorf(social.Unauthenticated, "log in to use lists") }
 
 func noList(id string) error { return social.Errorf(social.NotFound, "you have no list %.40q", id) }

@@ -97,7 +97,7 @@ func (h *hub) hearOfDeletions(ctx context.Context, c store.Change, listed []stor
 	defer cancel()
 	rows, err := h.cfg.Store.GetMany(ctx, listed)
 	if err != nil {
-		h.cfg.Logger.Debug("streams are not told of deletions", "error", err)
+		h.cfg.Logger.Debug("could not send deletions to streams", "error", err)
 		return
 	}
 	var reposted []string

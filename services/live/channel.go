@@ -86,19 +86,19 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 		c.owner, needsAccount = social.FoldTag(of), false
 		c.list, c.filter.Tag, c.filter.Public = listOf(schema.Tagged(c.owner, "")), c.owner, true
 		if c.name = "tag:" + c.owner; c.owner == "" {
-			return c, social.InvalidField("channels", "%.80q: a tag is letters, digits and _ of any script, not digits alone, at most %d", name, social.MaxTag)
+			return c, social.InvalidField("channels", "%.80q: a tag must be letters, digits and _ in any script, not only digits, and at most %d characters", name, social.MaxTag)
 		}
 	case kind == "channel" && named:
 		c.owner = social.FoldChannel(of)
 		c.kind, c.list = KindMessage, listOf(schema.ChannelMessage(c.owner, ""))
 		if c.name = "channel:" + c.owner; c.owner == "" {
-			return c, social.InvalidField("channels", "%.80q: a channel's name is 1 to %d of a-z, 0-9, point, - and _", name, social.MaxChannel)
+			return c, social.InvalidField("channels", "%.80q: a channel name must be 1 to %d characters from a-z, 0-9, period, - and _", name, social.MaxChannel)
 		}
 	default:
 		return c, social.InvalidField("channels", "there is no channel %.80q: name home, notifications, direct, public, list:ID, tag:NAME or channel:NAME", name)
 	}
 	if needsAccount && who.Anonymous() {
-		return c, &social.Error{Kind: social.Unauthenticated, Field: "Authorization", Detail: "log in to follow " + c.name + "; public and tag:NAME need no token"}
+		return c, &social.Error{Kind: social.Unauthenticated, Field: "Authorization", Detail: "log in to stream " + c.name + "; public and tag:NAME need no token"}
 	}
 	return c, nil
 }

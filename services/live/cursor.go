@@ -13,7 +13,7 @@ import (
 )
 
 // ErrCursor is returned for an event id that no node issued.
-var ErrCursor = errors.New("live: not the id of an event")
+var ErrCursor = errors.New("live: invalid event ID")
 
 const (
 	cursorVersion = 1

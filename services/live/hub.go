@@ -287,7 +287,7 @@ func (h *hub) finish(f *feed, err error) {
 	f.busy = false
 	switch {
 	case err != nil:
-		h.cfg.Logger.Debug("a list cannot be read for its streams; it will be tried again", "list", f.list, "error", err)
+		h.cfg.Logger.Debug("could not read a list for its streams; will retry", "list", f.list, "error", err)
 		f.queued = true
 		h.failed = append(h.failed, f)
 	case f.queued:

@@ -22,16 +22,16 @@ func newMetrics(r prometheus.Registerer) *metrics {
 			Name: "grapevine_live_streams", Help: "Streams that are open on this node.",
 		}),
 		events: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "grapevine_live_events_total", Help: "Events given to streams, by kind.",
+			Name: "grapevine_live_events_total", Help: "Events sent to streams, by kind.",
 		}, []string{"kind"}),
 		gaps: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_live_gaps_total", Help: "Times that a stream was too far behind to be given everything.",
+			Name: "grapevine_live_gaps_total", Help: "Times that a stream fell too far behind and skipped events.",
 		}),
 		wakes: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_live_wakes_total", Help: "Times that the change log led to a list of this node being read.",
+			Name: "grapevine_live_wakes_total", Help: "List reads on this node triggered by the change log.",
 		}),
 		lag: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "grapevine_live_lag_seconds", Help: "Time from the making of an item, by its id, to its being given to a stream.",
+			Name: "grapevine_live_lag_seconds", Help: "Time from an item's creation, according to its ID, until it is sent to a stream.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 16),
 		}),
 	}

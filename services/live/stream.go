@@ -50,7 +50,7 @@ type Event struct {
 }
 
 // ErrDraining ends the streams of a node that is shutting down.
-var ErrDraining = errors.New("live: the node is being stopped")
+var ErrDraining = errors.New("live: the node is shutting down")
 
 const (
 	openTime  = 5 * time.Second // limit for reading the lists of a new stream
@@ -134,7 +134,7 @@ func parseKinds(types []string) ([]Kind, error) {
 	kinds := make([]Kind, len(types))
 	for i, name := range types {
 		if kinds[i] = Kind(name); !slices.Contains(usual, kinds[i]) && !slices.Contains(further, kinds[i]) {
-			return nil, social.InvalidField("types", "there is no type %.40q: name post, notification, message, post.updated, post.deleted or post.counts", name)
+			return nil, social.InvalidField("types", "there is no type %.40q; use post, notification, message, post.updated, post.deleted or post.counts", name)
 		}
 	}
 	return kinds, nil
@@ -149,11 +149,11 @@ func (h *hub) admit(who social.Identity, w *waiter, cfg Config) error {
 	defer h.mu.Unlock()
 	switch {
 	case h.draining:
-		return social.Errorf(social.Unavailable, "the node is being stopped; ask another")
+		return social.Errorf(social.Unavailable, "the node is shutting down; try another node")
 	case h.cfg.Nodes.Partitions() == 0:
-		return social.Errorf(social.Unavailable, "the node has not joined its cluster yet; ask another")
+		return social.Errorf(social.Unavailable, "the node has not joined its cluster yet; try another node")
 	case h.streams >= cfg.MaxStreams:
-		return social.Errorf(social.Overloaded, "the node has as many streams as it can; ask another")
+		return social.Errorf(social.Overloaded, "the node has reached its limit of open streams; try another node")
 	case !h.accounts.add(who.User, w, cfg.MaxPerAccount):
 		return social.Errorf(social.Overloaded, "your account has %d streams on this node; close one", cfg.MaxPerAccount)
 	}
@@ -360,7 +360,7 @@ func (st *Stream) take(ctx context.Context, t *tail, c cut) ([]Event, error) {
 }
 
 func (st *Stream) putOff(ctx context.Context, t *tail, err error) error {
-	st.s.cfg.Logger.Debug("a stream cannot read what came; it will try again", "list", t.feed.list, "error", err)
+	st.s.cfg.Logger.Debug("a stream could not read new items; will retry", "list", t.feed.list, "error", err)
 	st.s.hub.wakeAgain(t)
 	return pause(ctx, retryWait)
 }
@@ -398,6 +398,6 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 // gapEvent says that items were left out before the one with the id first, which may be
 // empty.
 func gapEvent(ch channel, first string) Event {
-	data := social.StreamGap{Before: first, Detail: "items were left out; the pages of the list have them"}
+	data := social.StreamGap{Before: first, Detail: "items were skipped; fetch them from the list"}
 	return Event{Kind: KindGap, Channel: ch.name, Data: data}
 }

@@ -74,7 +74,7 @@ func (h *hub) runPeer(ctx context.Context, p *peer) {
 		if ctx.Err() != nil {
 			return
 		}
-		h.cfg.Logger.Debug("another node tells no more of lists; it will be asked again", "node", p.node, "error", err)
+		h.cfg.Logger.Debug("a node stopped sending list updates; will resubscribe", "node", p.node, "error", err)
 		if !errors.Is(err, errUnknown) {
 			h.mu.Lock()
 			h.avoid[p.node] = h.cfg.Now()

@@ -105,7 +105,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, id string) (sche
 }
 
 func none(id string) error {
-	return social.Errorf(social.NotFound, "there is no media %.40q; what no post has goes after a day", id)
+	return social.Errorf(social.NotFound, "there is no media %.40q; uploads that are not attached to a post expire after a day", id)
 }
 
 func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {
@@ -199,7 +199,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 		return err
 	}
 	if m.UsedBy != "" {
-		return social.Errorf(social.Conflict, "a post or a profile shows this: change that, and it is deleted, too")
+		return social.Errorf(social.Conflict, "the file is used by a post or profile; remove it there to delete it")
 	}
 	if err := schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Mutations: []store.Mutation{files.Remove(id)}}); err != nil {
 		return fmt.Errorf("delete media %s: %w", id, err)
@@ -328,7 +328,7 @@ func (p *part) Seek(offset int64, whence int) (int64, error) {
 		offset += p.size
 	}
 	if offset < 0 {
-		return p.at, errors.New("media: seek to before the beginning")
+		return p.at, errors.New("media: negative seek position")
 	}
 	p.at = offset
 	return offset, nil

@@ -49,7 +49,7 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := recognize(body)
 	if err == nil && played[kind] != "" {
-		err = social.InvalidField("file", "is %s, and must be a picture", kind)
+		err = social.InvalidField("file", "is %s, but must be an image", kind)
 	}
 	if err != nil {
 		return social.Media{}, err
@@ -87,7 +87,7 @@ func (s *Service) RemovePicture(ctx context.Context, who social.Identity, user s
 
 func owns(who social.Identity, user social.User) error {
 	if who.User != user.ID {
-		return social.Errorf(social.Forbidden, "a profile changes only with its own token")
+		return social.Errorf(social.Forbidden, "you can change only your own profile")
 	}
 	return nil
 }

@@ -77,23 +77,23 @@ func recognize(r *bufio.Reader) (string, error) {
 		if len(head) >= 8 && string(head[4:8]) == "ftyp" { // any other brand of MP4, such as 3GP and M4V
 			return "video/mp4", nil
 		}
-		return "", social.InvalidField("file", "is %s; pictures are taken as JPEG, PNG, GIF, WebP, HEIC or AVIF, videos as MP4 or WebM, sounds as MP3, Ogg, AAC, FLAC or WAV", kind)
+		return "", social.InvalidField("file", "is %s; supported formats are JPEG, PNG, GIF, WebP, HEIC and AVIF for images, MP4 and WebM for video, and MP3, Ogg, AAC, FLAC and WAV for audio", kind)
 	}
 	return kind, nil
 }
 
 func tooLarge(most int64) error {
-	return social.Errorf(social.TooLarge, "the file has more than %d MiB, which is the most here; make it smaller", most>>20)
+	return social.Errorf(social.TooLarge, "the file exceeds the limit of %d MiB; make it smaller", most>>20)
 }
 
 // spool writes an upload to a temporary file, which the caller discards. Clients may be slow and many, so
 // what they send does not wait in memory.
 func (s *Service) spool(r io.Reader, most int64) (file *os.File, size int64, err error) {
 	if file, err = os.CreateTemp(s.cfg.Dir, "upload-*"); err != nil {
-		return nil, 0, fmt.Errorf("keep an upload: %w", err)
+		return nil, 0, fmt.Errorf("store an upload: %w", err)
 	}
 	if size, err = io.Copy(file, io.LimitReader(r, most+1)); err != nil {
-		err = fmt.Errorf("keep an upload: %w", err)
+		err = fmt.Errorf("store an upload: %w", err)
 	} else if size > most {
 		err = tooLarge(most)
 	}
@@ -121,7 +121,7 @@ func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side in
 	defer cancel()
 	p, err := s.studio.Prepare(waiting, kind, io.NewSectionReader(file, 0, size), side)
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = social.Errorf(social.Overloaded, "many pictures are being uploaded; try again in a moment")
+		err = social.Errorf(social.Overloaded, "too many images are being uploaded; try again in a moment")
 	}
 	return p, err
 }

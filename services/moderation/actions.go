@@ -62,7 +62,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 		n.Action = social.ActRemove
 	}
 	if !text.Seen(n.Reason) && !slices.Contains([]social.Act{social.ActRestore, social.ActApprove, social.ActDismiss}, n.Action) {
-		return social.Action{}, social.InvalidField("reason", "is needed: the owner is told why")
+		return social.Action{}, social.InvalidField("reason", "is required, because it is shown to the user")
 	}
 	m, err := s.find(ctx, who, n)
 	if err == nil {
@@ -103,19 +103,19 @@ func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAct
 			return m, err
 		}
 		if m.post.RepostOf != "" {
-			return m, social.InvalidField("post", "is a repost; name its original, %s", m.post.RepostOf)
+			return m, social.InvalidField("post", "is a repost; use the original post, %s", m.post.RepostOf)
 		}
 	}
 	ref := cmp.Or(n.User, m.post.Author, m.report.User)
 	if ref == "" {
-		return m, social.InvalidField("user", "is missing, as are post and report: say what the action is on")
+		return m, social.InvalidField("user", "is required unless you set post or report")
 	}
 	switch m.user, m.address, err = s.Users.Inspect(ctx, ref); {
 	case err != nil:
 	case n.Post != "" && m.post.Author != m.user.ID:
-		err = social.InvalidField("post", "is not by @%s; leave user out", m.user.Username)
+		err = social.InvalidField("post", "is not by @%s; omit user", m.user.Username)
 	case n.Report != "" && m.report.User != m.user.ID:
-		err = social.InvalidField("report", "is not about @%s; leave it out", m.user.Username)
+		err = social.InvalidField("report", "is not about @%s; omit it", m.user.Username)
 	}
 	return m, err
 }
@@ -183,7 +183,7 @@ func effect(a social.Action, m matter) ([]store.Mutation, error) {
 	}
 	marked := []store.Mutation{schema.Set(schema.Post(a.Post), schema.Flag(schema.FieldMarked, a.Action == social.ActMarkSensitive))}
 	if a.Post == "" && (a.Action == social.ActRemove || a.Action == social.ActMarkSensitive) {
-		return nil, social.InvalidField("post", "is needed for %s", a.Action)
+		return nil, social.InvalidField("post", "is required for %s", a.Action)
 	}
 	switch a.Action {
 	case social.ActWarn:
@@ -212,16 +212,16 @@ func effect(a social.Action, m matter) ([]store.Mutation, error) {
 		return schema.UserRemoval(a.User), nil
 	case social.ActApprove:
 		if m.user.Standing != social.Pending {
-			return nil, social.Errorf(social.Conflict, "nothing waits for approval: name a new account, or the open report of a post that is held")
+			return nil, social.Errorf(social.Conflict, "nothing is awaiting approval; specify a pending account, or the open report of a held post")
 		}
 		return standing(schema.Flag(schema.FieldPending, false)), nil
 	case social.ActDismiss:
 		if m.report.ID == "" || m.report.Kind == social.ReportSignUp {
-			return nil, social.InvalidField("report", "must be the report to dismiss; a sign-up is declined with delete")
+			return nil, social.InvalidField("report", "must be the report to dismiss; to reject a sign-up, use delete")
 		}
 		return nil, nil
 	}
-	return nil, social.InvalidField("action", "is none that moderators have")
+	return nil, social.InvalidField("action", "is not a valid moderation action")
 }
 
 // resolved returns the mutations that end the report which an action names, and others that it settles:

@@ -116,7 +116,7 @@ func (s *Service) contactUser(ctx context.Context, ref string) (string, error) {
 	}
 	id, err := s.Users.Resolve(ctx, ref)
 	if social.KindOf(err) == social.NotFound {
-		err = social.InvalidField("contact_user", "there is no account %.40q; give an id, or a username with an @ before it", ref)
+		err = social.InvalidField("contact_user", "there is no account %.40q; use an ID or @username", ref)
 	}
 	return id, err
 }

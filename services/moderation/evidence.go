@@ -61,7 +61,7 @@ func (s *Service) complaint(ctx context.Context, who social.Identity, beside str
 	for after := ""; ; {
 		entries, err := s.Rows.Scan(ctx, schema.OpenReportsBeside(beside, after, complaintsAtOnce))
 		if err != nil {
-			return complaint{}, fmt.Errorf("read the reports beside %s: %w", beside, err)
+			return complaint{}, fmt.Errorf("read the reports about %s: %w", beside, err)
 		}
 		for _, e := range entries {
 			var c complaint

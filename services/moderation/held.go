@@ -28,7 +28,7 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	}
 	waiting, err := s.Rows.Count(ctx, schema.Below(schema.Queue(u.ID, social.HeldQueue), schema.FamilyJobPlace, "", maxHeld))
 	if err == nil && waiting == maxHeld {
-		err = social.Errorf(social.Conflict, "%d of your posts wait for a moderator; try again when they are decided", maxHeld)
+		err = social.Errorf(social.Conflict, "%d of your posts are awaiting review; try again after a moderator has reviewed them", maxHeld)
 	}
 	if err != nil {
 		return social.Job{}, err
@@ -41,7 +41,7 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	for _, id := range n.Media {
 		p.Media = append(p.Media, social.Media{ID: id})
 	}
-	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: "a filter, or the account is new"}
+	r := social.Report{ID: job.ID, Kind: social.ReportHeld, Job: job.ID, Reason: "held by a filter, or because the account is new"}
 	show(&r, p)
 	if _, err = s.file(ctx, u, r); errors.Is(err, store.ErrExists) {
 		err = nil // the request was repeated

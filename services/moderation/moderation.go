@@ -66,7 +66,7 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 	}
 	u, err := s.Users.Get(ctx, who.User)
 	if err == nil && u.Role.Rank() < least.Rank() {
-		err = social.Errorf(social.Forbidden, "this needs the role %s; an admin or the operator gives it with `grapevine user role`", least)
+		err = social.Errorf(social.Forbidden, "this requires the %s role; an admin or the operator can grant it with `grapevine user role`", least)
 	}
 	return staff{u.ID, u.Username, u.Role.Rank()}, err
 }
@@ -74,7 +74,7 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 // over fails with Forbidden unless somebody stands above an account.
 func (by staff) over(u social.User) error {
 	if by.rank <= u.Role.Rank() {
-		return social.Errorf(social.Forbidden, "@%s has the role %s: ask somebody above that, or the operator", u.Username, u.Role)
+		return social.Errorf(social.Forbidden, "@%s has the %s role; ask someone with a higher role, or the operator", u.Username, u.Role)
 	}
 	return nil
 }
@@ -179,9 +179,9 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 // Reset returns a code that sets a new password for an account, whose owner gets a notice. With
 // unlock it also ends two-factor log-in, which takes an admin.
 func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error) {
-	least, reason := social.RoleModerator, "a code for a new password"
+	least, reason := social.RoleModerator, "a password reset code"
 	if unlock {
-		least, reason = social.RoleAdmin, reason+", without two-factor log-in"
+		least, reason = social.RoleAdmin, reason+", turning off two-factor authentication"
 	}
 	by, u, err := s.facing(ctx, who, least, ref)
 	if err == nil {

@@ -24,7 +24,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	var media []social.Media
 	switch {
 	case !text.Seen(n.Reason):
-		return r, social.InvalidField("reason", "must say what is wrong")
+		return r, social.InvalidField("reason", "must describe the problem")
 	case utf8.RuneCountInString(n.Comment) > maxComment:
 		return r, social.InvalidField("comment", "must have at most %d characters", maxComment)
 	case n.Post != "":
@@ -35,7 +35,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 		n.User, r.Post, media = p.Author, p.ID, p.Media
 		show(&r, p)
 	case n.User == "":
-		return r, social.InvalidField("post", "is missing, as is user: say what you report")
+		return r, social.InvalidField("post", "is required unless you set user")
 	}
 	u, err := s.Users.Get(ctx, n.User)
 	if err != nil {
@@ -120,7 +120,7 @@ func (s *Service) Reports(ctx context.Context, who social.Identity, state string
 // Appeal answers an action that who was told of, once.
 func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error) {
 	if !text.Seen(answer) {
-		return social.Report{}, social.InvalidField("text", "must have something that can be seen")
+		return social.Report{}, social.InvalidField("text", "must not be blank")
 	}
 	u, _, err := s.Users.Inspect(ctx, who.User)
 	if err != nil {
@@ -142,7 +142,7 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 		Reason: string(a.Action) + ": " + a.Reason, Comment: text.Lines(answer),
 	})
 	if errors.Is(err, store.ErrExists) {
-		err = social.Errorf(social.Conflict, "you have answered this; moderators will read it")
+		err = social.Errorf(social.Conflict, "you have already appealed this; moderators will review your appeal")
 	}
 	return r, err
 }

@@ -57,9 +57,9 @@ func (s *Service) AddFilter(ctx context.Context, who social.Identity, n social.N
 	case err != nil:
 		return f, err
 	case text.NewPhrases([]string{n.Phrase}).Len() == 0:
-		return f, social.InvalidField("phrase", "must have a word or an address")
+		return f, social.InvalidField("phrase", "must contain a word or a URL")
 	case len(all) >= social.MaxFilters:
-		return f, social.Errorf(social.Conflict, "there are %d filters; remove one first", len(all))
+		return f, social.Errorf(social.Conflict, "the limit of %d filters has been reached; remove one first", len(all))
 	}
 	return f, s.commit(ctx, s.entry(by, social.ActAddFilter, social.Operators, n.Action+": "+n.Phrase),
 		store.Mutation{Key: schema.Filter(f.ID), Op: store.Put, Value: schema.Document(f)})

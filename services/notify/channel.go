@@ -14,7 +14,7 @@ import (
 func channelOf(name string) (string, error) {
 	folded := social.FoldChannel(name)
 	if folded == "" {
-		return "", social.InvalidField("channel", "must be 1 to %d of a-z, 0-9, point, - and _", social.MaxChannel)
+		return "", social.InvalidField("channel", "must be 1 to %d characters from a-z, 0-9, period, - and _", social.MaxChannel)
 	}
 	return folded, nil
 }

@@ -144,7 +144,7 @@ func (s *Service) known(ctx context.Context, user string, all []entry, wanted so
 	}
 	found, err := s.rows.GetMany(ctx, keys)
 	if err != nil {
-		return nil, fmt.Errorf("read what %s is told of: %w", user, err)
+		return nil, fmt.Errorf("read notification settings of %s: %w", user, err)
 	}
 	for i, k := range keys {
 		rows[k] = found[i]

@@ -20,7 +20,7 @@ const maxJoined = 1000
 // the same Idempotency-Key made.
 func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, key string) (social.Channel, error) {
 	if !text.Seen(title) || strings.ContainsFunc(title, unicode.IsControl) {
-		return social.Channel{}, social.InvalidField("title", "must be one line, with something that can be seen")
+		return social.Channel{}, social.InvalidField("title", "must be one line, and must not be blank")
 	}
 	if s.mixed != nil && s.mixed() {
 		return social.Channel{}, social.ErrUpgrading
@@ -98,7 +98,7 @@ func (s *Service) joined(ctx context.Context, who social.Identity, names ...stri
 
 // private returns a private channel of which who is a member, or NotFound.
 func (s *Service) private(ctx context.Context, who social.Identity, name string) (social.Channel, error) {
-	name, none := social.FoldChannel(name), social.Errorf(social.NotFound, "you are in no private channel of this name; GET /v1/channels lists yours")
+	name, none := social.FoldChannel(name), social.Errorf(social.NotFound, "you are not a member of a private channel with this name; GET /v1/channels lists yours")
 	if _, _, private := social.SplitChannel(name); !private {
 		return social.Channel{}, none
 	}
@@ -202,7 +202,7 @@ func (s *Service) RemoveMember(ctx context.Context, who social.Identity, name, o
 		return err
 	}
 	if member == owner {
-		return social.Errorf(social.Conflict, "the owner stays a member; delete the channel instead")
+		return social.Errorf(social.Conflict, "the owner cannot leave; delete the channel instead")
 	}
 	return s.decide(ctx, store.Mutation{Key: schema.ChannelMember(owner, id, member), Op: store.Remove})
 }

@@ -31,7 +31,7 @@ func (s *Service) marked(ctx context.Context, user string) (mark schema.ReadMark
 // arrives later is unread, whatever its time. An upTo beyond the newest notification
 // counts as the newest. Notifications read on other devices stay read.
 func (s *Service) Read(ctx context.Context, who social.Identity, upTo string) error {
-	if err := loggedIn(who, "mark what you have read"); err != nil {
+	if err := loggedIn(who, "mark notifications as read"); err != nil {
 		return err
 	}
 	if _, ok := social.SlotOf(upTo); !ok {

@@ -29,7 +29,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, c
 // Find is List for the notifications that q selects. The page counts all that are unread.
 func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, cut social.Cut) (social.NotificationPage[*social.Post], error) {
 	none := social.NotificationPage[*social.Post]{}
-	if err := loggedIn(who, "see what you are told"); err != nil {
+	if err := loggedIn(who, "see your notifications"); err != nil {
 		return none, err
 	}
 	all, err := s.inbox(ctx, who, false)
@@ -75,7 +75,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (*soc
 // Notifications returns notifications of who, ungrouped,
 // in the order of ids, with nil for one that is gone or hidden.
 func (s *Service) Notifications(ctx context.Context, who social.Identity, ids []string) ([]*social.Notification[*social.Post], error) {
-	if err := loggedIn(who, "see what you are told"); err != nil {
+	if err := loggedIn(who, "see your notifications"); err != nil {
 		return nil, err
 	}
 	mark, _, err := s.marked(ctx, who.User)

@@ -44,7 +44,7 @@ func (e *Expiry) Run(ctx context.Context) {
 		case <-again.C:
 		}
 		if err := e.search(ctx); err != nil && ctx.Err() == nil {
-			e.Log.Warn("uploads that take too long stay for now", "error", err)
+			e.Log.Warn("could not remove expired uploads; will retry", "error", err)
 		}
 	}
 }
@@ -62,7 +62,7 @@ func (e *Expiry) search(ctx context.Context) error {
 			}
 			_, err := e.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{Key: entry.Key, Op: store.Remove}}})
 			if err != nil {
-				return fmt.Errorf("end an upload: %w", err)
+				return fmt.Errorf("abort an upload: %w", err)
 			}
 		}
 		if len(entries) < partsAtOnce {

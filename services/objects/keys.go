@@ -37,14 +37,14 @@ func (s *Service) secret(accessKey string) string {
 // own checks that ref names who.
 func (s *Service) own(ctx context.Context, who social.Identity, ref string) error {
 	if who.Anonymous() {
-		return social.Errorf(social.Unauthenticated, "log in to keep access keys")
+		return social.Errorf(social.Unauthenticated, "log in to manage access keys")
 	}
 	if ref == who.User {
 		return nil
 	}
 	id, err := s.cfg.Users.Resolve(ctx, ref)
 	if err == nil && id != who.User {
-		err = social.Errorf(social.Forbidden, "an account's access keys are its own: use its own token")
+		err = social.Errorf(social.Forbidden, "you can manage only your own access keys")
 	}
 	return err
 }
@@ -70,7 +70,7 @@ func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, descript
 			return social.AccessKey{}, fmt.Errorf("count access keys: %w", err)
 		}
 		if n >= social.MaxAccessKeys {
-			return social.AccessKey{}, social.Errorf(social.Conflict, "there are %d access keys: revoke one first", n)
+			return social.AccessKey{}, social.Errorf(social.Conflict, "the account has reached the limit of %d access keys; revoke one first", n)
 		}
 		id := rand.Text()[:suffixLength]
 		k := social.AccessKey{AccessKey: who.User + id, Description: description, CreatedAt: s.cfg.Now().UTC().Truncate(time.Millisecond)}

@@ -17,7 +17,7 @@ import (
 // attempts bounds how often swap begins again because others changed a row.
 const attempts = 100
 
-var errContended = fmt.Errorf("%w: the object changes all the time", store.ErrOverloaded)
+var errContended = fmt.Errorf("%w: the object keeps changing", store.ErrOverloaded)
 
 // swap is a compare-and-swap on rows of objects or parts: it reads them, and writes what decide
 // returns unless a row that this changes has been replaced or deleted meanwhile. Then it begins

@@ -28,9 +28,9 @@ const (
 
 // Errors of Complete.
 var (
-	ErrPart      = social.InvalidField("parts", "name a part that was not uploaded, or whose content is another")
-	ErrOrder     = social.InvalidField("parts", "must be in ascending order, and one at least")
-	ErrSmallPart = social.InvalidField("parts", "must have at least %d bytes, but for the last", MinPart)
+	ErrPart      = social.InvalidField("parts", "include a part that was not uploaded or whose content differs")
+	ErrOrder     = social.InvalidField("parts", "must be in ascending order, and not empty")
+	ErrSmallPart = social.InvalidField("parts", "must each have at least %d bytes, except for the last", MinPart)
 )
 
 // Begin starts an upload in parts of o, and returns its id.

@@ -189,7 +189,7 @@ func (s *Service) vet(ctx context.Context, p social.Post, fresh bool) error {
 	}
 	err = s.policy.Vet(ctx, p, fresh)
 	if errors.Is(err, social.ErrReview) && (!fresh || p.Visibility == social.Direct) {
-		return social.InvalidField("text", "has words, links or mentions that need a moderator's approval; leave them out, or make a new post that is not direct")
+		return social.InvalidField("text", "contains words, links or mentions that need a moderator's approval; remove them, or create a new post that is not direct")
 	}
 	return err
 }

@@ -125,10 +125,10 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 // lost returns what the copy of an archived post lacks.
 func lost(archived, made social.Post) (all []social.Skip) {
 	if archived.ReplyTo != "" && made.ReplyTo == "" {
-		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it answers is not here"})
+		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it replies to does not exist here"})
 	}
 	if archived.Quote != "" && made.Quote == "" {
-		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes is not here, or not public"})
+		all = append(all, social.Skip{Type: "quote", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it quotes does not exist here or is not public"})
 	}
 	if archived.Poll != nil && archived.Poll.Voters > 0 {
 		all = append(all, social.Skip{Type: "poll-votes", Reason: social.SkipNotImportable, Detail: "the poll was imported without its votes, which belong to the voters"})

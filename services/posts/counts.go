@@ -115,7 +115,7 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 	}
 	counts, err := s.rows.CountMany(ctx, ranges)
 	if err != nil {
-		return fmt.Errorf("count what was done with %d posts: %w", len(wanted), err)
+		return fmt.Errorf("count interactions with %d posts: %w", len(wanted), err)
 	}
 	for n, i := range wanted {
 		rows := counts[len(countedKinds)*n:]

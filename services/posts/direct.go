@@ -13,9 +13,9 @@ func validateTo(n social.NewPost) error {
 	case n.To == nil:
 		return nil
 	case n.Visibility != social.Direct:
-		return social.InvalidField("to", "is only for direct posts; set visibility to direct, or leave it out")
+		return social.InvalidField("to", "is only for direct posts; set visibility to direct, or omit it")
 	case len(n.To) == 0 || len(n.To) > social.MaxMentions:
-		return social.InvalidField("to", "must name 1 to %d accounts", social.MaxMentions)
+		return social.InvalidField("to", "must list 1 to %d accounts", social.MaxMentions)
 	}
 	return nil
 }
@@ -29,7 +29,7 @@ func (s *Service) addressees(ctx context.Context, refs []string, parent social.P
 			ref := id
 			var err error
 			if id, err = s.users.Resolve(ctx, ref); social.KindOf(err) == social.NotFound {
-				err = social.InvalidField("to", "there is no account %.40q; give an id, or a username with an @ before it", ref)
+				err = social.InvalidField("to", "there is no account %.40q; use an ID or @username", ref)
 			}
 			if err != nil {
 				return nil, err
@@ -66,7 +66,7 @@ func (s *Service) readers(ctx context.Context, who social.Identity, to social.Po
 		}
 	}
 	if len(readers) > social.MaxMentions {
-		return nil, social.InvalidField("text", "a direct post is for at most %d accounts, and this one would be for %d: name fewer", social.MaxMentions, len(readers))
+		return nil, social.InvalidField("text", "a direct post can have at most %d recipients, but this one has %d; remove some", social.MaxMentions, len(readers))
 	}
 	if len(readers) == 0 && len(unknown) > 0 {
 		return nil, social.InvalidField("text", "there is no account %s, so the direct post would reach nobody", strings.Join(unknown, ", "))

@@ -78,7 +78,7 @@ func (s *Service) usernames(ctx context.Context, ids []string) (map[string]strin
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read whom posts mention: %w", err)
+		return nil, fmt.Errorf("read mentions: %w", err)
 	}
 	names := map[string]string{}
 	for _, u := range users {

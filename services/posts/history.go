@@ -96,7 +96,7 @@ func (h *history) scan(_ context.Context, after string, limit int) ([]string, er
 	if after != "" {
 		i := slices.Index(ids, after)
 		if i < 0 {
-			return nil, social.InvalidField("cursor", "is not one that a page of this list gave as next")
+			return nil, social.InvalidField("cursor", "is not a valid cursor for this list")
 		}
 		ids = ids[i+1:]
 	}

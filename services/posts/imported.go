@@ -21,7 +21,7 @@ func Imported(p social.Post, called map[string]string, now time.Time) ([]store.M
 		return nil, err
 	}
 	if p.CreatedAt.After(now.Add(clockSlack)) {
-		return nil, social.InvalidField("created_at", "lies in the future")
+		return nil, social.InvalidField("created_at", "is in the future")
 	}
 	p.Entities = text.Leading(text.Entities(p.Text), called)
 	p.Mentions, p.Tags = mentions(p.Entities), text.TagsOf(p.Entities)

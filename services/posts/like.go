@@ -61,7 +61,7 @@ func (s *Service) mark(ctx context.Context, ms ...store.Mutation) error {
 // was made.
 func (s *Service) Subject(ctx context.Context, who social.Identity, id string) (social.Post, error) {
 	if who.Anonymous() {
-		return social.Post{}, social.Errorf(social.Unauthenticated, "log in to do something with a post")
+		return social.Post{}, social.Errorf(social.Unauthenticated, "log in to interact with posts")
 	}
 	v, err := s.confirmed(ctx, who, id)
 	if err != nil {
@@ -112,7 +112,7 @@ func (s *Service) marksBeside(ctx context.Context, viewer social.Identity, famil
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, id, after, older, limit))
 			if err != nil {
-				return nil, fmt.Errorf("list who did something with post %s: %w", id, err)
+				return nil, fmt.Errorf("list interactions with post %s: %w", id, err)
 			}
 			return schema.Others(entries), nil
 		},

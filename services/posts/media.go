@@ -16,13 +16,13 @@ import (
 // post only, and ends with it.
 func (s *Service) media(ctx context.Context, who social.Identity, post string, ids []string) ([]social.Media, error) {
 	if len(ids) > social.MaxPictures {
-		return nil, social.InvalidField("media", "a post has at most %d pictures, or one video or sound", social.MaxPictures)
+		return nil, social.InvalidField("media", "a post can have at most %d images, or one video or audio file", social.MaxPictures)
 	}
 	var all []social.Media
 	for i, id := range ids {
 		field := fmt.Sprintf("media[%d]", i)
 		if slices.Contains(ids[:i], id) {
-			return nil, social.InvalidField(field, "is there twice")
+			return nil, social.InvalidField(field, "is listed twice")
 		}
 		m, err := schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.medium(ctx, who, id) })
 		if social.KindOf(err) == social.NotFound {
@@ -32,10 +32,10 @@ func (s *Service) media(ctx context.Context, who social.Identity, post string, i
 			return nil, err
 		}
 		if m.UsedBy != "" && m.UsedBy != post {
-			return nil, social.InvalidField(field, "is in use already; upload it again")
+			return nil, social.InvalidField(field, "is already in use; upload it again")
 		}
 		if all = append(all, m.Media); len(ids) > 1 && !m.IsPicture() {
-			return nil, social.InvalidField(field, "a video or a sound is the only one in its post")
+			return nil, social.InvalidField(field, "a video or audio file must be the only attachment")
 		}
 	}
 	return all, nil
@@ -47,7 +47,7 @@ const uploadLife = 23 * time.Hour
 
 // medium returns something that who uploaded, or NotFound.
 func (s *Service) medium(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
-	none := social.Errorf(social.NotFound, "there is no upload of yours %.40q; those that no post has go after a day", id)
+	none := social.Errorf(social.NotFound, "you have no upload %.40q; uploads that are not attached to a post expire after a day", id)
 	if _, ok := social.SlotOf(id); !ok {
 		return schema.Medium{}, none
 	}
@@ -92,7 +92,7 @@ func (s *Service) exchange(ctx context.Context, who social.Identity, p *social.P
 		return nil, err
 	}
 	if len(has) == 0 && p.Text == "" {
-		return nil, social.InvalidField("media", "a post without text keeps at least one; or delete the post")
+		return nil, social.InvalidField("media", "a post without text needs at least one attachment; add text, or delete the post")
 	}
 	edit[0].Fields = append(edit[0].Fields, schema.MediaFields(has)...)
 	had := p.Media

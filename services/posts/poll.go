@@ -30,7 +30,7 @@ func validatePoll(p *social.NewPoll, now time.Time) error {
 			return err
 		}
 		if slices.ContainsFunc(p.Options[:i], func(other string) bool { return text.Name(other) == text.Name(option) }) {
-			return social.InvalidField(field, "is there twice; leave one out")
+			return social.InvalidField(field, "is listed twice; remove one")
 		}
 	}
 	return nil
@@ -48,12 +48,12 @@ func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choi
 	case !s.now().Before(p.Poll.EndsAt):
 		return social.Errorf(social.Conflict, "the poll has ended")
 	case len(choices) == 0 || len(choices) > 1 && !p.Poll.Multiple:
-		return social.InvalidField("choices", "must be one or, if the poll is multiple, several")
+		return social.InvalidField("choices", "must be one choice, or several if the poll allows multiple")
 	}
 	var ballot []byte
 	for _, c := range slices.Sorted(slices.Values(choices)) {
 		if c < 0 || c >= len(p.Poll.Options) || slices.Contains(ballot, byte(c)) {
-			return social.InvalidField("choices", "must be different numbers from 0 to %d", len(p.Poll.Options)-1)
+			return social.InvalidField("choices", "must be distinct numbers from 0 to %d", len(p.Poll.Options)-1)
 		}
 		ballot = append(ballot, byte(c))
 	}
@@ -72,7 +72,7 @@ func (s *Service) keepsQuestion(ctx context.Context, p social.Post, patch social
 		return fmt.Errorf("read the votes of post %s: %w", p.ID, err)
 	}
 	if len(votes) > 0 {
-		return social.Errorf(social.Conflict, "people have voted, so the text and media of the poll stay as they are; reply to it, or delete it and ask again")
+		return social.Errorf(social.Conflict, "the text and media cannot be changed because the poll has votes; reply to the post, or delete it and post again")
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func New(cfg Config) (*Service, error) {
 	s.pages, errs[5] = cache.New(cfg.CacheBytes/4, weighPage)
 	s.screens, errs[6] = cache.New(cfg.CacheBytes/4, weighScreens)
 	if err := errors.Join(errs[:]...); err != nil {
-		return nil, fmt.Errorf("make caches of posts: %w", err)
+		return nil, fmt.Errorf("create post caches: %w", err)
 	}
 	s.cache.Subscribe(cfg.Subscriptions, schema.FamilyPost)
 	s.marksOf.Subscribe(cfg.Subscriptions, markKinds[:]...)

@@ -64,7 +64,7 @@ func listedUnder(p social.Post, tags []string) bool {
 func foldTag(tag string) (string, error) {
 	folded := social.FoldTag(tag)
 	if folded == "" {
-		return "", social.InvalidField("tag", "must be letters, digits and _ of any script, not digits alone, at most %d", social.MaxTag)
+		return "", social.InvalidField("tag", "must be letters, digits and _ in any script, not only digits, and at most %d characters", social.MaxTag)
 	}
 	return folded, nil
 }

@@ -72,7 +72,7 @@ func threadCursor(cursor string) ([]string, error) {
 	path := strings.Split(cursor, cursorSeparator)
 	for _, id := range path {
 		if _, ok := social.SlotOf(id); !ok || len(path) > maxDepth {
-			return nil, social.InvalidField("cursor", "is not one that this thread gave as next")
+			return nil, social.InvalidField("cursor", "is not a valid cursor for this thread")
 		}
 	}
 	return path, nil

@@ -122,7 +122,7 @@ func validateField(field, s string, most int) error {
 		return social.InvalidField(field, "must have at most %d characters, has %d", most, n)
 	}
 	if !text.Seen(s) {
-		return social.InvalidField(field, "must have something that can be seen")
+		return social.InvalidField(field, "must not be blank")
 	}
 	return nil
 }
@@ -234,7 +234,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		}
 		patch.Text = &t
 	} else if patch == (social.PostPatch{}) {
-		return social.Post{}, social.InvalidField("text", "is missing, as is media: give what to change")
+		return social.Post{}, social.InvalidField("text", "is required unless you set media")
 	}
 	p, err := s.own(ctx, who, id)
 	if err == nil {
@@ -324,14 +324,14 @@ func (s *Service) reword(ctx context.Context, p *social.Post, t string) ([]store
 
 func (s *Service) editable(ctx context.Context, p social.Post) error {
 	if p.RepostOf != "" {
-		return social.Errorf(social.Conflict, "a repost has no text to change")
+		return social.Errorf(social.Conflict, "a repost has no text to edit")
 	}
 	edits, err := s.rows.Count(ctx, schema.Of(schema.FamilyEdit, p.ID, "", false, social.MaxEdits))
 	if err != nil {
 		return fmt.Errorf("count edits of post %s: %w", p.ID, err)
 	}
 	if edits == social.MaxEdits {
-		return social.Errorf(social.Conflict, "the post was changed %d times and stays as it is", social.MaxEdits)
+		return social.Errorf(social.Conflict, "the post has reached the limit of %d edits", social.MaxEdits)
 	}
 	return nil
 }
@@ -391,7 +391,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, id string) (soci
 		return social.Post{}, err
 	}
 	if v.post.Author != who.User {
-		return social.Post{}, social.Errorf(social.Forbidden, "a post changes only with its author's token")
+		return social.Post{}, social.Errorf(social.Forbidden, "only the author can change a post")
 	}
 	return v.post, nil
 }

@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	errNoPage  = errors.New("it is not a page of text")
+	errNoPage  = errors.New("it is not an HTML page")
 	errNoTitle = errors.New("the page has no title")
 )
 

@@ -87,7 +87,7 @@ func (s *Service) Of(ctx context.Context, viewer social.Identity, id string) (so
 		return none, social.Errorf(social.NotFound, "the post has no link")
 	}
 	if s.web == nil {
-		return social.Preview{URL: url, Missing: "the operator of this node has not set link-previews"}, nil
+		return social.Preview{URL: url, Missing: "link previews are disabled; the operator can enable them with --link-previews"}, nil
 	}
 	return s.pages.Get(ctx, url, otter.LoaderFunc[string, social.Preview](s.load))
 }
@@ -98,7 +98,7 @@ func (s *Service) load(ctx context.Context, url string) (social.Preview, error) 
 	case s.asked <- struct{}{}:
 		defer func() { <-s.asked }()
 	default:
-		return social.Preview{}, social.Errorf(social.Overloaded, "this node is reading as many pages as it can; try again shortly")
+		return social.Preview{}, social.Errorf(social.Overloaded, "this node is fetching too many pages; try again shortly")
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxTime)
 	defer cancel()

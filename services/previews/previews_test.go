@@ -110,11 +110,11 @@ func TestWhyThereIsNoPreviewIsTold(t *testing.T) {
 	}{
 		{"plain", "ada", &web{}, "the post has no link"},
 		{"link", "eve", &web{}, "there is no post link"},
-		{"link", "ada", &web{kind: "image/png", text: "x"}, "it is not a page of text"},
-		{"link", "ada", &web{kind: "text/html"}, "it is not a page of text"},
+		{"link", "ada", &web{kind: "image/png", text: "x"}, "it is not an HTML page"},
+		{"link", "ada", &web{kind: "text/html"}, "it is not an HTML page"},
 		{"repost", "ada", &web{kind: "text/html", text: "<p>hello"}, "the page has no title"},
 		{"link", "ada", &web{wrong: errors.New("the website answered 500")}, "the website answered 500"},
-		{"link", "ada", nil, "the operator of this node has not set link-previews"},
+		{"link", "ada", nil, "link previews are disabled; the operator can enable them with --link-previews"},
 	} {
 		p, err := service(t, posts, c.web, time.Now).Of(t.Context(), social.Identity{User: c.who}, c.post)
 		if err != nil && (social.KindOf(err) != social.NotFound || !strings.Contains(err.Error(), c.want)) ||

@@ -41,7 +41,7 @@ type Service struct {
 
 // NewLimit returns the limit on posting, per account and minute; 0 means none.
 func NewLimit(perMinute int) *ratelimit.Limiter {
-	return ratelimit.PerMinute(perMinute, "your account posts too much")
+	return ratelimit.PerMinute(perMinute, "your account is posting too fast")
 }
 
 func (s *Service) admit(ctx context.Context, who social.Identity) error {

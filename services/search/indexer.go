@@ -207,7 +207,7 @@ func (x *Indexer) begin() error {
 	})
 	if err != nil || !usable {
 		if err != nil {
-			x.cfg.Logger.Warn("the search index cannot be read and is made anew", "error", err)
+			x.cfg.Logger.Warn("could not read the search index; rebuilding it", "error", err)
 		}
 		return x.renew()
 	}

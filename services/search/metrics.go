@@ -14,7 +14,7 @@ func measureIndex(r prometheus.Registerer, lag, documents func() float64) {
 		return
 	}
 	r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "grapevine_search_lag_changes", Help: "Changes of the change log that the search index does not have yet.",
+		Name: "grapevine_search_lag_changes", Help: "Changes in the log that are not in the search index yet.",
 	}, lag), prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "grapevine_search_documents", Help: "Posts and users in this node's search index.",
 	}, documents))
@@ -28,7 +28,7 @@ type queryMetrics struct {
 func newQueryMetrics(r prometheus.Registerer) *queryMetrics {
 	m := &queryMetrics{
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "grapevine_search_seconds", Help: "Time of a search, by what was searched.",
+			Name: "grapevine_search_seconds", Help: "Search duration, by type.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 2, 14),
 		}, []string{"type"}),
 		unanswered: prometheus.NewCounter(prometheus.CounterOpts{

@@ -69,7 +69,7 @@ func read(in social.Search) (what, error) {
 	}
 	w.Language = strings.ToLower(in.Language)
 	if n := len(w.Language); n != 0 && n != 2 && n != 3 || strings.ContainsFunc(w.Language, notLower) {
-		return w, social.InvalidField("lang", "must be the two letters of a language, as in en, or und")
+		return w, social.InvalidField("lang", "must be a two-letter language code such as en, or und")
 	}
 	if !in.Since.IsZero() {
 		w.Since = max(1, in.Since.UnixMilli())
@@ -96,7 +96,7 @@ func (w what) plainFilters(in social.Search) error {
 		{"since", !in.Since.IsZero()}, {"until", !in.Until.IsZero()},
 	} {
 		if f.set {
-			return social.InvalidField(f.field, "narrows a search for posts only")
+			return social.InvalidField(f.field, "applies only when searching for posts")
 		}
 	}
 	if w.Type == social.SearchTags && w.Newest {
@@ -134,7 +134,7 @@ func parsePlace(cursor string, kind social.SearchType, leafs int) (*place, error
 	if cursor == "" {
 		return nil, nil
 	}
-	bad := social.InvalidField("cursor", "is not one that a page of this search gave as next")
+	bad := social.InvalidField("cursor", "is not a valid cursor for this search")
 	b, err := base64.RawURLEncoding.DecodeString(cursor)
 	if err != nil || len(cursor) > maxCursor {
 		return nil, bad

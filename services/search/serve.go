@@ -152,7 +152,7 @@ func (x *Indexer) lookForTags(snap text.Snapshot, r request, wanted map[store.Pa
 // verify checks that an answer is valid for the request.
 func (a *answer) verify(r request) error {
 	if len(a.Hits) > r.Limit || len(a.Tags) > maxHits || len(a.Stats.Found) > len(r.Stats.Found) && r.Step == stepFind {
-		return errors.New("the answer is beyond what was asked for")
+		return errors.New("the response exceeds the requested limits")
 	}
 	for _, h := range a.Hits {
 		if _, ok := social.SlotOf(h.ID); !ok || math.IsNaN(h.Score) || math.IsInf(h.Score, 0) {

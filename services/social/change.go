@@ -7,10 +7,10 @@ import (
 
 // Change is a line of the change feed: what somebody did, as the state to which it led.
 type Change struct {
-	Cursor string          `json:"cursor" doc:"Send it as after, to any node, to go on behind this line. Some lines may then come again, and none is left out."`
-	Op     ChangeOp        `json:"op" enum:"put,delete,reset,mark" doc:"put: the object is new or has changed. delete: it is no more. reset: forget what you have of a Span; what there is of it follows. mark: nothing has changed, but the cursor is newer."`
+	Cursor string          `json:"cursor" doc:"Send it as after, to any node, to resume after this line. Some lines can be repeated, but none are skipped."`
+	Op     ChangeOp        `json:"op" enum:"put,delete,reset,mark" doc:"put: the object was created or changed. delete: it was deleted. reset: discard your copy of a Span; its current contents follow. mark: no change, only a newer cursor."`
 	Type   string          `json:"type" doc:"The type of the object, empty for reset and mark."`
-	ID     string          `json:"id" doc:"The id of the object. That of a relation consists of the ids of both sides, such as FOLLOWER/FOLLOWED."`
+	ID     string          `json:"id" doc:"The object's ID. For a relationship, the IDs of both sides, such as FOLLOWER/FOLLOWED."`
 	Object json.RawMessage `json:"object,omitempty" doc:"The object as it is now, the Span of a reset, or the Mark of a mark."`
 }
 
@@ -49,12 +49,12 @@ type Span struct {
 
 // Mark says how far the reader of a change feed is.
 type Mark struct {
-	Behind int `json:"behind" doc:"How many changes, and parts of what was there before, are still to come; 0 when the reader has everything."`
+	Behind int `json:"behind" doc:"How many changes and snapshot parts remain; 0 when the consumer has caught up."`
 }
 
 // Tie is what one account is to another. Its id is USER/OTHER.
 type Tie struct {
-	User      string    `json:"user" doc:"The account whose act it was."`
+	User      string    `json:"user" doc:"The account that did it."`
 	Other     string    `json:"other"`
 	CreatedAt time.Time `json:"created_at"`
 }
@@ -63,14 +63,14 @@ type Tie struct {
 type Reaction struct {
 	User      string    `json:"user"`
 	Post      string    `json:"post" doc:"The post that was liked or reposted."`
-	Repost    string    `json:"repost,omitempty" doc:"Of a repost, the id that timelines show."`
+	Repost    string    `json:"repost,omitempty" doc:"For a repost, the ID shown in timelines."`
 	CreatedAt time.Time `json:"created_at"`
 }
 
 // OwnedList is a list of accounts, with whose it is.
 type OwnedList struct {
 	List
-	User string `json:"user" doc:"The account that keeps the list."`
+	User string `json:"user" doc:"The account that owns the list."`
 }
 
 // Listing is the place of an account in a list. Its id is LIST/MEMBER.

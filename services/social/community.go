@@ -7,8 +7,8 @@ type Community struct {
 	Name        string    `json:"name" doc:"Grapevine, until an admin sets a name."`
 	Description string    `json:"description" doc:"Plain text. Apps use the first paragraph as a summary."`
 	Rules       []string  `json:"rules" nullable:"false" doc:"Plain text, in the admin's order."`
-	Contact     string    `json:"contact" doc:"How to reach the admins, usually an e-mail address."`
-	ContactUser string    `json:"contact_user,omitempty" doc:"The id of the account to contact. It may have been deleted since."`
+	Contact     string    `json:"contact" doc:"How to reach the admins, usually an email address."`
+	ContactUser string    `json:"contact_user,omitempty" doc:"The ID of the account to contact. It may have been deleted since."`
 	Picture     *Media    `json:"picture,omitempty"`
 	UpdatedAt   time.Time `json:"updated_at,omitzero" required:"false" doc:"When an admin last changed any of this."`
 }
@@ -19,7 +19,7 @@ type CommunityPatch struct {
 	Description *string   `json:"description,omitempty" maxLength:"5000"`
 	Rules       *[]string `json:"rules,omitempty" maxItems:"30" nullable:"false" doc:"Replaces all rules. Each has at most 500 characters."`
 	Contact     *string   `json:"contact,omitempty" maxLength:"254"`
-	ContactUser *string   `json:"contact_user,omitempty" maxLength:"64" doc:"A user id or @name."`
+	ContactUser *string   `json:"contact_user,omitempty" maxLength:"64" doc:"A user ID or @name."`
 }
 
 // DefaultCommunityName is the name of a community whose admin has not set one.

@@ -4,9 +4,9 @@ package social
 // of a post.
 type Conversation[P any] struct {
 	ID       string `json:"id"`
-	People   []User `json:"people" nullable:"false" doc:"The others in the conversation; you alone if it is with yourself."`
+	People   []User `json:"people" nullable:"false" doc:"The other participants, or only you in a conversation with yourself."`
 	LastPost P      `json:"last_post" doc:"The newest post that you may see."`
-	Unread   bool   `json:"unread" doc:"Whether the last post is by somebody else, and newer than what you marked as read."`
+	Unread   bool   `json:"unread" doc:"Whether the last post is by someone else and newer than your read marker."`
 }
 
 // MaxDirect is how many of an account's newest direct posts are looked through for its

@@ -59,4 +59,4 @@ func KindOf(err error) Kind {
 }
 
 // ErrUpgrading refuses what nodes of an earlier release would not respect.
-var ErrUpgrading = Errorf(Unavailable, "this is possible once all nodes of the cluster run this release")
+var ErrUpgrading = Errorf(Unavailable, "this is available only after all nodes are upgraded")

@@ -9,7 +9,7 @@ import (
 type WebhookEvent struct {
 	Type      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"`
-	User      string    `json:"user,omitempty" doc:"The id of the account for which the event is. Absent for posts that are sent to operators."`
+	User      string    `json:"user,omitempty" doc:"The ID of the account that the event is for. Absent for posts sent to operators."`
 	// Data is the post, notification or message, or a PostDeleted.
 	Data json.RawMessage `json:"data"`
 }
@@ -19,28 +19,28 @@ type WebhookEvent struct {
 
 // StreamOpened is the data of open, the first event of a stream.
 type StreamOpened struct {
-	Channels []string `json:"channels" nullable:"false" doc:"The channels of the stream, with the names of tags and channels as they are compared."`
+	Channels []string `json:"channels" nullable:"false" doc:"The stream's channels, with normalized tag and channel names."`
 }
 
 // StreamGap is the data of gap: items were left out.
 type StreamGap struct {
-	Before string `json:"before,omitempty" doc:"The id of the item that follows; those that were left out are older."`
+	Before string `json:"before,omitempty" doc:"The ID of the next item. The skipped items are older."`
 	Detail string `json:"detail"`
 }
 
 // StreamClosed is the data of closed, the last event of a stream that the node ends.
 type StreamClosed struct {
-	Reason string `json:"reason" enum:"token,draining" doc:"token: the token is no longer valid. draining: the node is being stopped; connect to another."`
+	Reason string `json:"reason" enum:"token,draining" doc:"token: the token is no longer valid. draining: the node is shutting down; connect to another."`
 	Detail string `json:"detail"`
 }
 
 // PostDeleted is the data of post.deleted.
 type PostDeleted struct {
-	ID string `json:"id" doc:"The id of the post."`
+	ID string `json:"id" doc:"The ID of the post."`
 }
 
 // PostCounted is the data of post.counts.
 type PostCounted struct {
-	ID     string     `json:"id" doc:"The id of the post."`
+	ID     string     `json:"id" doc:"The ID of the post."`
 	Counts PostCounts `json:"counts"`
 }

@@ -64,14 +64,14 @@ type FilterKeyword struct {
 // FilteredPost is a single post that a ContentFilter matches.
 type FilteredPost struct {
 	ID   string `json:"id,omitempty" maxLength:"64" doc:"Leave it out for a new entry."`
-	Post string `json:"post" minLength:"1" maxLength:"64" doc:"The id of the post."`
+	Post string `json:"post" minLength:"1" maxLength:"64" doc:"The ID of the post."`
 }
 
 // FilterMatch says why one of the viewer's filters matches a post.
 type FilterMatch struct {
 	Filter   FilterRule `json:"filter"`
 	Keywords []string   `json:"keywords,omitempty" nullable:"false" doc:"The keywords that were found."`
-	Posts    []string   `json:"posts,omitempty" nullable:"false" doc:"The ids of the posts that the filter names."`
+	Posts    []string   `json:"posts,omitempty" nullable:"false" doc:"The IDs of the posts that the filter names."`
 }
 
 // NewContentFilter is the input for creating a filter. Key, when not empty, is the Idempotency-Key.

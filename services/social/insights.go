@@ -4,10 +4,10 @@ package social
 // what was deleted counts no more. Days begin at midnight UTC, and weeks on Monday.
 type Insights struct {
 	By        string        `json:"by" enum:"day,week,month"`
-	Periods   []Period      `json:"periods" nullable:"false" doc:"The latest 30 days, 12 weeks or 12 months, oldest first. The last one is not over."`
-	Retention []Newcomers   `json:"retention" nullable:"false" doc:"The newcomers of each whole week in these periods, and how many of them were active later."`
+	Periods   []Period      `json:"periods" nullable:"false" doc:"The latest 30 days, 12 weeks or 12 months, oldest first. The last period is still in progress."`
+	Retention []Newcomers   `json:"retention" nullable:"false" doc:"Weekly cohorts: the sign-ups of each full week in these periods, and how many were active later."`
 	Tags      []TagUse      `json:"tags" nullable:"false" doc:"The hashtags that most accounts used in public posts of these periods."`
-	Languages []LanguageUse `json:"languages" nullable:"false" doc:"The languages of public posts of these periods, as far as texts show them."`
+	Languages []LanguageUse `json:"languages" nullable:"false" doc:"The detected languages of public posts in these periods."`
 }
 
 // Period is what happened in a day, week or month.
@@ -15,7 +15,7 @@ type Period struct {
 	Start   string `json:"start" format:"date" doc:"Its first day."`
 	SignUps int    `json:"sign_ups"`
 	Active  int    `json:"active" doc:"Accounts that posted, reposted, liked or followed."`
-	Posts   int    `json:"posts" doc:"Posts, with replies and without reposts."`
+	Posts   int    `json:"posts" doc:"Posts, including replies but not reposts."`
 	Replies int    `json:"replies"`
 	Follows int    `json:"follows"`
 	Likes   int    `json:"likes"`
@@ -30,7 +30,7 @@ type Newcomers struct {
 
 // TagUse is how much a hashtag was used.
 type TagUse struct {
-	Tag     string `json:"tag" doc:"Without #, normalised for comparison."`
+	Tag     string `json:"tag" doc:"Normalized, without #."`
 	Posts   int    `json:"posts"`
 	Authors int    `json:"authors" doc:"The accounts that wrote these posts."`
 }

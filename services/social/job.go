@@ -21,18 +21,18 @@ type Job struct {
 	ID          string          `json:"id"`
 	Queue       string          `json:"queue"`
 	State       JobState        `json:"state" enum:"waiting,leased,done,dead"`
-	Payload     json.RawMessage `json:"payload" doc:"What was sent, any JSON."`
-	Priority    int             `json:"priority" doc:"Of the jobs that are due, those with the highest go first."`
+	Payload     json.RawMessage `json:"payload" doc:"The job's payload, any JSON."`
+	Priority    int             `json:"priority" doc:"Among due jobs, higher priorities run first."`
 	Key         string          `json:"key,omitempty"`
-	Attempts    int             `json:"attempts" doc:"How often workers began it, since it was made or sent again."`
+	Attempts    int             `json:"attempts" doc:"Attempts since the job was created or manually retried."`
 	MaxAttempts int             `json:"max_attempts"`
 	Error       string          `json:"error,omitempty" doc:"Why the last attempt failed."`
-	Errors      []JobError      `json:"errors,omitempty" doc:"The latest 20 attempts that failed, oldest first. They stay when the job is retried or done."`
-	Result      json.RawMessage `json:"result,omitempty" doc:"What the worker said when it was done."`
+	Errors      []JobError      `json:"errors,omitempty" doc:"The latest 20 failed attempts, oldest first. They are kept when the job is retried or completed."`
+	Result      json.RawMessage `json:"result,omitempty" doc:"The result that the worker reported."`
 
 	CreatedAt   time.Time  `json:"created_at"`
-	RunAt       *time.Time `json:"run_at,omitempty" doc:"When it is due, while it waits."`
-	LeasedUntil *time.Time `json:"leased_until,omitempty" doc:"When it returns to the queue, while a worker has it."`
+	RunAt       *time.Time `json:"run_at,omitempty" doc:"When a waiting job is due."`
+	LeasedUntil *time.Time `json:"leased_until,omitempty" doc:"When the lease of a leased job expires."`
 	FinishedAt  *time.Time `json:"finished_at,omitempty"`
 }
 
@@ -46,11 +46,11 @@ type JobError struct {
 // LeasedJob is a job as a worker gets it.
 type LeasedJob struct {
 	ID          string          `json:"id"`
-	Lease       string          `json:"lease" doc:"Proves that you have the job: send it to complete, fail or extend it."`
+	Lease       string          `json:"lease" doc:"Identifies your lease. Send it to complete, fail or extend the job."`
 	Payload     json.RawMessage `json:"payload"`
-	Attempt     int             `json:"attempt" doc:"1 for the first one."`
+	Attempt     int             `json:"attempt" doc:"The attempt number, starting at 1."`
 	MaxAttempts int             `json:"max_attempts"`
-	LeasedUntil time.Time       `json:"leased_until" doc:"When the job returns to its queue, unless you complete, fail or extend it before."`
+	LeasedUntil time.Time       `json:"leased_until" doc:"When the lease expires, unless you complete, fail or extend the job first."`
 }
 
 // Queue is a queue of an account, with the number of its jobs in each state. Waiting jobs are
@@ -61,14 +61,14 @@ type Queue struct {
 	Leased  int    `json:"leased"`
 	Done    int    `json:"done"`
 	Dead    int    `json:"dead"`
-	Oldest  int    `json:"oldest_seconds" doc:"For how long the job has been due that waits longest, 0 if none is."`
+	Oldest  int    `json:"oldest_seconds" doc:"Age of the oldest due job, or 0 if none is due."`
 	Paused  bool   `json:"paused,omitempty" doc:"Workers get no jobs until the queue is resumed."`
 }
 
 // RetriedJobs is the result of one request to retry the dead jobs of a queue.
 type RetriedJobs struct {
-	Retried int    `json:"retried" doc:"How many jobs are due again."`
-	Next    string `json:"next,omitempty" doc:"Present if dead jobs are left: repeat the request with it as after."`
+	Retried int    `json:"retried" doc:"How many jobs were retried."`
+	Next    string `json:"next,omitempty" doc:"Present if dead jobs remain. Repeat the request with this value as after."`
 }
 
 // WorkerToken lets a program work on the jobs of one queue, and do nothing else.
@@ -77,7 +77,7 @@ type WorkerToken struct {
 	Queue       string    `json:"queue"`
 	Description string    `json:"description,omitempty"`
 	CreatedAt   time.Time `json:"created_at"`
-	Token       string    `json:"token,omitempty" doc:"Send it as Authorization: Bearer TOKEN. Only the reply that creates the token has it."`
+	Token       string    `json:"token,omitempty" doc:"Send it as Authorization: Bearer TOKEN. It is shown only when the token is created."`
 }
 
 // WorkerTokenPrefix begins every worker token, and no other token.
@@ -90,7 +90,7 @@ type JobSchedule struct {
 	Cron    string          `json:"cron"`
 	Zone    string          `json:"zone"`
 	Payload json.RawMessage `json:"payload"`
-	NextAt  time.Time       `json:"next_at" doc:"When it makes the next job."`
+	NextAt  time.Time       `json:"next_at" doc:"When the next job will be created."`
 }
 
 // NewJob is the input for a job. Zero values mean the defaults. Once, when not empty, is the

@@ -6,15 +6,15 @@ import "strings"
 // node.
 type Media struct {
 	ID          string  `json:"id"`
-	Type        string  `json:"type" doc:"The media type of what url has, such as image/jpeg. It may differ from that of the uploaded file."`
-	Size        int64   `json:"size" doc:"The bytes of what url has."`
-	Width       int     `json:"width,omitempty" doc:"In pixels, of a picture or video as it is shown."`
+	Type        string  `json:"type" doc:"The media type of the stored file, such as image/jpeg. It can differ from that of the upload."`
+	Size        int64   `json:"size" doc:"The size of the stored file in bytes."`
+	Width       int     `json:"width,omitempty" doc:"In pixels, as displayed, for an image or video."`
 	Height      int     `json:"height,omitempty"`
-	Duration    float64 `json:"duration,omitempty" doc:"In seconds, of a video or sound."`
-	URL         string  `json:"url" doc:"A path on any node. Whoever has it can load the file, without a token; only those who may see the post learn it."`
-	PreviewURL  string  `json:"preview_url,omitempty" doc:"The same for a picture of at most 800 × 800 pixels; for a small picture it is url. For a video it is the first frame, if the node that took it has ffmpeg."`
-	BlurHash    string  `json:"blurhash,omitempty" doc:"What to show while the picture loads: see blurha.sh."`
-	Description string  `json:"description" doc:"What is to be seen or heard, for those who cannot."`
+	Duration    float64 `json:"duration,omitempty" doc:"In seconds, for video or audio."`
+	URL         string  `json:"url" doc:"A path on any node. Anyone who has it can download the file without a token; it is given only to those who can see the post."`
+	PreviewURL  string  `json:"preview_url,omitempty" doc:"The path of a preview of at most 800 × 800 pixels, or url for a small image. For a video it is the first frame, if the node that received the upload has ffmpeg."`
+	BlurHash    string  `json:"blurhash,omitempty" doc:"A placeholder to show while the image loads; see blurha.sh."`
+	Description string  `json:"description" doc:"Alt text."`
 }
 
 // IsPicture reports whether m is a picture.

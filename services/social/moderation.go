@@ -38,9 +38,9 @@ func (s Standing) Hidden() bool { return s == Suspended || s == Pending }
 
 // NewReport is the input for reporting a post or an account.
 type NewReport struct {
-	User    string `json:"user,omitempty" maxLength:"64" doc:"The account, by id or @name. Not needed with post."`
-	Post    string `json:"post,omitempty" maxLength:"64" doc:"The id of a post that you may see. Moderators get a copy, whoever it was for."`
-	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"In short, such as spam or harassment."`
+	User    string `json:"user,omitempty" maxLength:"64" doc:"The account, by ID or @name. Not needed with post."`
+	Post    string `json:"post,omitempty" maxLength:"64" doc:"The ID of a post that you can see. Moderators get a copy, whatever its visibility."`
+	Reason  string `json:"reason" minLength:"1" maxLength:"500" doc:"A short category, such as spam or harassment."`
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
 }
 
@@ -58,19 +58,19 @@ const (
 // Report is something that moderators are to decide. It goes with the account that it is about.
 type Report struct {
 	ID        string    `json:"id"`
-	Kind      string    `json:"kind" enum:"report,held,sign_up,appeal" doc:"report: somebody complains. held: a post waits for approval. sign_up: an account does. appeal: an account answers what was done to it."`
+	Kind      string    `json:"kind" enum:"report,held,sign_up,appeal" doc:"report: a user's report. held: a post awaiting approval. sign_up: an account awaiting approval. appeal: an appeal against an action."`
 	State     string    `json:"state" enum:"open,resolved"`
 	CreatedAt time.Time `json:"created_at"`
-	User      string    `json:"user" doc:"The id of the account that it is about."`
-	Username  string    `json:"username" doc:"Its name at the time."`
-	Reporter  string    `json:"reporter,omitempty" doc:"The id of the account that complains."`
+	User      string    `json:"user" doc:"The ID of the account that it is about."`
+	Username  string    `json:"username" doc:"Its username at the time."`
+	Reporter  string    `json:"reporter,omitempty" doc:"The ID of the reporting account."`
 	Reason    string    `json:"reason"`
 	Comment   string    `json:"comment,omitempty"`
 	Post      string    `json:"post,omitempty"`
-	Text      string    `json:"text,omitempty" doc:"What the post said at the time. It is kept while the report is open."`
-	Media     []string  `json:"media,omitempty" nullable:"false" doc:"The paths of its pictures, videos and sounds. With a moderator's token they load while the report is open, even if the author has deleted them."`
-	Job       string    `json:"job,omitempty" doc:"The account's job that has the post which is held."`
-	Against   string    `json:"against,omitempty" doc:"The id of the action that an appeal answers."`
+	Text      string    `json:"text,omitempty" doc:"The post's text at the time. It is kept while the report is open."`
+	Media     []string  `json:"media,omitempty" nullable:"false" doc:"The paths of the post's media. Moderators can download them while the report is open, even if the author has deleted them."`
+	Job       string    `json:"job,omitempty" doc:"The ID of the job that contains the held post."`
+	Against   string    `json:"against,omitempty" doc:"The ID of the action being appealed."`
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
 }
 
@@ -104,11 +104,11 @@ const (
 
 // NewAction is the input for acting as a moderator. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
-	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss" doc:"warn: write to the owner. remove, mark_sensitive: a post. silence, suspend: an account, or the author of a post. restore: take these back or, with post, its mark. delete: an account or, with post, that alone. approve: a sign-up, or the report of a post that is held. dismiss: resolve a report and do nothing."`
-	User   string `json:"user,omitempty" maxLength:"64" doc:"An id or @name."`
+	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action."`
+	User   string `json:"user,omitempty" maxLength:"64" doc:"An ID or @name."`
 	Post   string `json:"post,omitempty" maxLength:"64"`
-	Report string `json:"report,omitempty" maxLength:"64" doc:"The report that this resolves. Without user and post, the action is on what that is about."`
-	Reason string `json:"reason,omitempty" maxLength:"2000" doc:"The owner reads it. Only restore, approve and dismiss need none."`
+	Report string `json:"report,omitempty" maxLength:"64" doc:"The report to resolve. Without user and post, the action applies to the report's subject."`
+	Reason string `json:"reason,omitempty" maxLength:"2000" doc:"Shown to the user. Optional only for restore, approve and dismiss."`
 	Key    string `json:"-"`
 }
 
@@ -117,13 +117,13 @@ type Action struct {
 	ID            string    `json:"id"`
 	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, invite, end_invite."`
 	CreatedAt     time.Time `json:"created_at"`
-	Moderator     string    `json:"moderator" doc:"The id of the account that did it, or operator."`
-	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its name at the time."`
-	User          string    `json:"user,omitempty" doc:"The id of the account to which it was done."`
-	Username      string    `json:"username,omitempty" doc:"Its name at the time."`
+	Moderator     string    `json:"moderator" doc:"The ID of the moderator, or \"operator\"."`
+	ModeratorName string    `json:"moderator_name,omitempty" doc:"Its username at the time."`
+	User          string    `json:"user,omitempty" doc:"The ID of the affected account."`
+	Username      string    `json:"username,omitempty" doc:"Its username at the time."`
 	Post          string    `json:"post,omitempty"`
 	Report        string    `json:"report,omitempty"`
-	Reason        string    `json:"reason,omitempty" doc:"Why; or what was set."`
+	Reason        string    `json:"reason,omitempty" doc:"The reason, or the value that was set."`
 }
 
 // SignUpMode says who may sign up.
@@ -139,9 +139,9 @@ const (
 
 // Settings are the rules of a community for those who are new to it.
 type Settings struct {
-	SignUp        SignUpMode `json:"sign_up" enum:"open,invite,approval,closed" doc:"Who may sign up: everybody, those with an invitation, those whom a moderator approves or has invited, or nobody."`
-	NewcomerDays  int        `json:"newcomer_days" doc:"An account is new until its first post is so many days old. 0: none is."`
-	NewcomerPosts int        `json:"newcomer_posts" doc:"The posts of a new account within 24 hours. Those with a link, or more than five mentions, are held for review."`
+	SignUp        SignUpMode `json:"sign_up" enum:"open,invite,approval,closed" doc:"Who can sign up: anyone, people with an invitation, people who are approved or invited, or nobody."`
+	NewcomerDays  int        `json:"newcomer_days" doc:"An account is new until its first post is this many days old. 0 turns the restrictions off."`
+	NewcomerPosts int        `json:"newcomer_posts" doc:"How many posts a new account can make in 24 hours. Posts with a link or more than five mentions are held for review."`
 }
 
 // SettingsPatch changes the Settings that are not nil.
@@ -153,8 +153,8 @@ type SettingsPatch struct {
 
 // NewFilter is the input for keeping words out of a community.
 type NewFilter struct {
-	Phrase string `json:"phrase" minLength:"1" maxLength:"100" doc:"Words, a #hashtag, or an address such as spam.example, which includes what is below it. Case and accents do not count."`
-	Action string `json:"action" enum:"block,hold" doc:"block: the text is refused. hold: a new post waits for a moderator; edits, direct posts, messages and profiles are refused."`
+	Phrase string `json:"phrase" minLength:"1" maxLength:"100" doc:"Words, a #hashtag, or a domain or URL such as spam.example, including everything under it. Case and accents are ignored."`
+	Action string `json:"action" enum:"block,hold" doc:"block: reject the text. hold: hold new posts for review, and reject edits, direct posts, messages and profiles."`
 }
 
 // FilterHold is the Action of a filter that has posts reviewed.
@@ -171,15 +171,15 @@ var ErrReview = InvalidField("text", "must be approved by a moderator")
 
 // NewInvite is the input for inviting people. Key, when not empty, is the Idempotency-Key.
 type NewInvite struct {
-	MaxUses   int        `json:"max_uses,omitempty" minimum:"1" maximum:"1000" doc:"How many accounts can be made with it. By default one."`
-	ExpiresAt *time.Time `json:"expires_at,omitempty" doc:"By default in a week."`
+	MaxUses   int        `json:"max_uses,omitempty" minimum:"1" maximum:"1000" doc:"How many accounts can sign up with it. Defaults to one."`
+	ExpiresAt *time.Time `json:"expires_at,omitempty" doc:"Defaults to a week from now."`
 	Key       string     `json:"-"`
 }
 
 // Invite lets people sign up.
 type Invite struct {
 	Code      string    `json:"code" doc:"Send it as invite when signing up."`
-	URL       string    `json:"url" doc:"The path, on any node, of the page for signing up with it."`
+	URL       string    `json:"url" doc:"The path of its sign-up page, on any node."`
 	MaxUses   int       `json:"max_uses"`
 	Uses      int       `json:"uses"`
 	ExpiresAt time.Time `json:"expires_at"`

@@ -92,7 +92,7 @@ func (p *NotificationPreferences) Of(k NotificationKind) *NotifyFrom {
 type Notification[P any] struct {
 	ID        string           `json:"id"`
 	Kind      NotificationKind `json:"kind" enum:"mention,reply,like,repost,follow,friend_request,friend_accept,follow_request,quote,poll,edit" doc:"poll: a poll that you made or voted in has ended. edit: a post that you reposted was edited. A direct message is a mention or reply whose post is direct."`
-	GroupKey  string           `json:"group_key,omitempty" doc:"The same for all notifications that are combined into one item: likes of one post, reposts of one post, follows on one day (UTC)."`
+	GroupKey  string           `json:"group_key,omitempty" doc:"The same for all notifications that are grouped into one item: likes of one post, reposts of one post, or follows on one day (UTC)."`
 	Actors    []User           `json:"actors" nullable:"false" doc:"The accounts that did it: at most three, newest first."`
 	Count     int              `json:"count" doc:"The number of accounts that did it."`
 	Post      P                `json:"post,omitempty" doc:"The post that was liked, reposted or edited, that mentions, quotes or replies to you, or whose poll has ended."`
@@ -123,7 +123,7 @@ const ActTime = 24 * time.Hour
 // NotificationPage is a page of notifications, newest first.
 type NotificationPage[P any] struct {
 	Page[Notification[P]]
-	Unread int `json:"unread" doc:"The number of unread notifications on all pages, counted before they are combined; at most 100."`
+	Unread int `json:"unread" doc:"The total number of unread notifications before grouping, up to 100."`
 }
 
 // NotificationQuery selects and groups notifications. The zero value selects all, one by one.
@@ -157,16 +157,16 @@ type Markers struct {
 type ChannelMessage struct {
 	ID        string    `json:"id"`
 	Channel   string    `json:"channel"`
-	Author    string    `json:"author" doc:"The author's user id."`
+	Author    string    `json:"author" doc:"The author's user ID."`
 	Message   string    `json:"message"`
 	CreatedAt time.Time `json:"created_at"`
 }
 
 // Channel is a private channel: only its members read it and publish to it.
 type Channel struct {
-	Name  string `json:"name" doc:"Use it wherever a channel is named."`
+	Name  string `json:"name" doc:"Use it wherever a channel name is expected."`
 	Title string `json:"title"`
-	Owner string `json:"owner" doc:"The id of the account that decides who is a member."`
+	Owner string `json:"owner" doc:"The ID of the account that manages the members."`
 }
 
 // privateChannels begins the names of private channels. A name also has the ids of its owner and of

@@ -7,7 +7,7 @@ import (
 
 // AccessKey lets programs act for an account at the object store.
 type AccessKey struct {
-	AccessKey   string    `json:"access_key" doc:"Names the key, in programs and here."`
+	AccessKey   string    `json:"access_key" doc:"The access key ID."`
 	SecretKey   string    `json:"secret_key,omitempty" doc:"Signs requests. Shown only when the key is created."`
 	Description string    `json:"description,omitempty"`
 	CreatedAt   time.Time `json:"created_at"`

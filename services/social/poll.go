@@ -5,7 +5,7 @@ import "time"
 // NewPoll is the input for a question in a post.
 type NewPoll struct {
 	Options  []string  `json:"options" minItems:"2" maxItems:"10" nullable:"false" doc:"Each of up to 100 characters."`
-	Multiple bool      `json:"multiple,omitempty" doc:"Whether a vote may be for several."`
+	Multiple bool      `json:"multiple,omitempty" doc:"Whether voters can choose several options."`
 	EndsAt   time.Time `json:"ends_at"`
 }
 
@@ -16,7 +16,7 @@ type Poll struct {
 	EndsAt   time.Time    `json:"ends_at"`
 	Closed   bool         `json:"closed"`
 	Voters   int          `json:"voters" doc:"The accounts that have voted; up to 100000 are counted."`
-	Choices  []int        `json:"choices,omitempty" nullable:"false" doc:"Your vote: places in options, from 0."`
+	Choices  []int        `json:"choices,omitempty" nullable:"false" doc:"Your vote, as zero-based indexes into options."`
 }
 
 // PollOption is an answer to a Poll.

@@ -26,30 +26,30 @@ func (v Visibility) Open() bool { return v == Public || v == Unlisted }
 // Reposted are set when a post is read, not in the reply to a write.
 type Post struct {
 	ID         string     `json:"id"`
-	Author     string     `json:"author" doc:"The author's user id."`
+	Author     string     `json:"author" doc:"The author's user ID."`
 	Text       string     `json:"text"`
 	Visibility Visibility `json:"visibility" enum:"public,unlisted,followers,direct"`
 	CreatedAt  time.Time  `json:"created_at"`
 	EditedAt   *time.Time `json:"edited_at,omitempty"`
 	ImportedAt *time.Time `json:"imported_at,omitempty" doc:"When the post was imported; created_at is then the time given in the archive."`
-	Mentions   []string   `json:"mentions,omitempty" doc:"The ids of the users mentioned with @name. Of a direct post, the ids of its readers."`
-	Tags       []string   `json:"tags,omitempty" doc:"The hashtags in the text, without # and normalised for comparison."`
-	RepostOf   string     `json:"repost_of,omitempty" doc:"The id of the reposted post; text is empty then."`
-	Media      []Media    `json:"media,omitempty" nullable:"false" doc:"Pictures, or a video or a sound."`
+	Mentions   []string   `json:"mentions,omitempty" doc:"The IDs of the mentioned users. For a direct post, the IDs of its recipients."`
+	Tags       []string   `json:"tags,omitempty" doc:"The hashtags in the text, normalized and without #."`
+	RepostOf   string     `json:"repost_of,omitempty" doc:"The ID of the reposted post; text is empty then."`
+	Media      []Media    `json:"media,omitempty" nullable:"false" doc:"Images, or one video or audio file."`
 
-	ContentWarning string `json:"content_warning,omitempty" doc:"Show this, and the rest only to a reader who asks for it."`
-	Sensitive      bool   `json:"sensitive,omitempty" doc:"The author or a moderator wants the post covered until the reader asks for it."`
-	Pinned         bool   `json:"pinned,omitempty" doc:"The author shows it at the top of the profile."`
+	ContentWarning string `json:"content_warning,omitempty" doc:"Show this in place of the post until the reader expands it."`
+	Sensitive      bool   `json:"sensitive,omitempty" doc:"Whether the author or a moderator marked the post as sensitive."`
+	Pinned         bool   `json:"pinned,omitempty" doc:"Whether the post is pinned to the author's profile."`
 	Language       string `json:"language,omitempty" doc:"The language that the author gave, as a BCP 47 tag such as en or pt-BR."`
 
-	Entities      []text.Entity `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in their order and without overlaps. Places count characters (code points) of the text, not bytes or UTF-16 units. The part of an entity is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
-	ReplyTo       string        `json:"reply_to,omitempty" doc:"The id of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
-	ReplyToAuthor string        `json:"reply_to_author,omitempty" doc:"The user id of the author of that post. Absent if reply_to is."`
+	Entities      []text.Entity `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in order and without overlaps. Offsets count code points, not bytes or UTF-16 units. An entity's text is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
+	ReplyTo       string        `json:"reply_to,omitempty" doc:"The ID of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
+	ReplyToAuthor string        `json:"reply_to_author,omitempty" doc:"The user ID of the author of that post. Absent if reply_to is."`
 	Poll          *Poll         `json:"poll,omitempty"`
-	Quote         string        `json:"quote,omitempty" doc:"The id of the post that this one quotes. Absent if you may not see that post, or if it was deleted."`
-	Quoted        *Post         `json:"quoted,omitempty" doc:"That post, without counts, its poll, and what it answers or quotes."`
-	Counts        *PostCounts   `json:"counts,omitempty" doc:"The same for every reader: they include accounts that you block, and leave out suspended accounts and the replies of silenced ones. They may lag briefly, and by a few seconds above a thousand."`
-	Viewer        *PostViewer   `json:"viewer,omitempty" doc:"What you have done with the post."`
+	Quote         string        `json:"quote,omitempty" doc:"The ID of the post that this one quotes. Absent if you may not see that post, or if it was deleted."`
+	Quoted        *Post         `json:"quoted,omitempty" doc:"The quoted post, without its counts, its poll, and the posts that it replies to or quotes."`
+	Counts        *PostCounts   `json:"counts,omitempty" doc:"The same for every reader: counts include accounts that you block, and exclude suspended accounts and replies from silenced ones. They can lag briefly, or by a few seconds above 1,000."`
+	Viewer        *PostViewer   `json:"viewer,omitempty" doc:"Your interactions with the post."`
 	Filtered      []FilterMatch `json:"filtered,omitempty" nullable:"false" doc:"Your filters that match the post. In a list that has a context, only those for that context."`
 	Reposted      *Post         `json:"reposted,omitempty" doc:"The reposted post."`
 }

@@ -2,10 +2,10 @@ package social
 
 // Preview tells what is behind a link in a post, in the words of that page.
 type Preview struct {
-	URL         string `json:"url" doc:"Where the link leads."`
+	URL         string `json:"url" doc:"The link's URL."`
 	Title       string `json:"title,omitempty"`
 	Description string `json:"description,omitempty"`
-	Site        string `json:"site,omitempty" doc:"What the website calls itself, or else its host."`
+	Site        string `json:"site,omitempty" doc:"The site's name, or else its host name."`
 	Missing     string `json:"missing,omitempty" doc:"Why there is no preview; only url is present then."`
 }
 

@@ -21,7 +21,7 @@ const (
 // RelationCounts are the numbers of an account's relations.
 type RelationCounts struct {
 	Following int `json:"following_count" doc:"How many accounts it follows."`
-	Followers int `json:"followers_count" doc:"How many accounts follow it, at most 1000000. For thousands of followers, a few seconds old."`
+	Followers int `json:"followers_count" doc:"How many accounts follow it, up to 1,000,000. With thousands of followers, the count can be a few seconds old."`
 	Friends   int `json:"friends_count" doc:"How many friends it has, counted among its first 10000 friendships and requests."`
 }
 
@@ -29,14 +29,14 @@ type RelationCounts struct {
 type Relation struct {
 	Following  bool `json:"following"`
 	FollowedBy bool `json:"followed_by"`
-	Friends    bool `json:"friends" doc:"Both agreed to be friends. The list of friends has those who follow each other, too."`
+	Friends    bool `json:"friends" doc:"Both have accepted a friendship. The list of friends also includes mutual follows."`
 	Requested  bool `json:"requested" doc:"The account has sent the other a friend request."`
 	Asked      bool `json:"asked" doc:"The other has sent the account a friend request."`
 	Blocking   bool `json:"blocking"`
 	Muting     bool `json:"muting"`
 
-	FollowRequested bool `json:"follow_requested,omitempty" doc:"The account waits for the other to approve it as a follower."`
-	FollowAsked     bool `json:"follow_asked,omitempty" doc:"The other waits for the account to do so."`
+	FollowRequested bool `json:"follow_requested,omitempty" doc:"The account has requested to follow the other."`
+	FollowAsked     bool `json:"follow_asked,omitempty" doc:"The other has requested to follow the account."`
 }
 
 // Related is another account with the relation to it.

@@ -48,7 +48,7 @@ type Finding struct {
 
 // TagFinding is a hashtag that was found.
 type TagFinding struct {
-	Tag   string `json:"tag" doc:"Without #, normalised for comparison."`
+	Tag   string `json:"tag" doc:"Normalized, without #."`
 	Posts int    `json:"posts" doc:"Public posts with the hashtag."`
 }
 
@@ -63,7 +63,7 @@ const MaxFollowedTags = 100
 
 // FollowedTag is a hashtag whose public posts appear in an account's home timeline.
 type FollowedTag struct {
-	Tag string `json:"tag" doc:"Without #, and normalised for comparison."`
+	Tag string `json:"tag" doc:"Normalized, without #."`
 }
 
 // FoldTag is text.FoldTag.

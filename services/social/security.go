@@ -5,22 +5,22 @@ import "time"
 // Security says how the owner of an account gets back in, and what keeps others out.
 type Security struct {
 	Email         string `json:"email,omitempty" doc:"The confirmed address."`
-	Unconfirmed   string `json:"unconfirmed_email,omitempty" doc:"The address to which a code was sent."`
-	TwoFactor     bool   `json:"two_factor" doc:"Whether logging in needs a code."`
+	Unconfirmed   string `json:"unconfirmed_email,omitempty" doc:"An address that is awaiting confirmation."`
+	TwoFactor     bool   `json:"two_factor" doc:"Whether two-factor authentication is on."`
 	RecoveryCodes int    `json:"recovery_codes" doc:"How many are left."`
 }
 
 // Enrolment is what an authenticator app needs (TOTP, RFC 6238).
 type Enrolment struct {
-	Secret string `json:"secret" doc:"In Base32, for typing."`
-	URI    string `json:"uri" doc:"The otpauth address."`
-	QR     []byte `json:"qr" doc:"The address as a QR code: a PNG."`
+	Secret string `json:"secret" doc:"The secret in Base32, for manual entry."`
+	URI    string `json:"uri" doc:"The otpauth URL."`
+	QR     []byte `json:"qr" doc:"The URL as a QR code in PNG format."`
 }
 
 // ResetCode sets a new password, once.
 type ResetCode struct {
 	Code      string    `json:"code"`
-	URL       string    `json:"url" doc:"The path, on any node, of the page that asks for the new password."`
+	URL       string    `json:"url" doc:"The path of the password reset page, on any node."`
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
@@ -58,25 +58,25 @@ const (
 
 // ApplicationKey describes a key with which an application reads the change feed.
 type ApplicationKey struct {
-	ID          string     `json:"id" doc:"Names the key, and opens nothing."`
+	ID          string     `json:"id" doc:"Identifies the key. It grants no access."`
 	Application string     `json:"application"`
-	PublicOnly  bool       `json:"public_only" doc:"Whether it opens only what a visitor without a token may see."`
+	PublicOnly  bool       `json:"public_only" doc:"Whether it gives access only to public data."`
 	CreatedAt   *time.Time `json:"created_at,omitempty" doc:"Missing for keys of earlier releases."`
 	ExpiresAt   time.Time  `json:"expires_at"`
 	Revoked     bool       `json:"revoked"`
-	Key         string     `json:"key,omitempty" doc:"The key itself, only in the reply that creates it."`
+	Key         string     `json:"key,omitempty" doc:"The key itself. It is shown only when it is created."`
 }
 
 // NewApplicationKey asks for a key for an application.
 type NewApplicationKey struct {
-	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys may have the same."`
-	PublicOnly  bool   `json:"public_only,omitempty" doc:"Open only what a visitor without a token may see."`
+	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys can share it."`
+	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data."`
 	Days        int    `json:"days,omitempty" minimum:"1" maximum:"36500" default:"365" doc:"How long the key is valid."`
 }
 
 // KeyRevocation says which keys of applications to revoke. Exactly one member is set.
 type KeyRevocation struct {
-	ID          string `json:"id,omitempty" maxLength:"64" doc:"The id of a key that is listed."`
+	ID          string `json:"id,omitempty" maxLength:"64" doc:"The ID of a key that is listed."`
 	Key         string `json:"key,omitempty" maxLength:"256" doc:"A key itself, listed or not."`
-	Application string `json:"application,omitempty" maxLength:"64" doc:"All keys made so far for this name, listed or not."`
+	Application string `json:"application,omitempty" maxLength:"64" doc:"All keys created so far for this name, listed or not."`
 }

@@ -60,11 +60,11 @@ type Session struct {
 // LogIn is a log-in as the account's owner sees it.
 type LogIn struct {
 	ID        string    `json:"id"`
-	Device    string    `json:"device" doc:"The name given at the log-in, or what the User-Agent says, such as Firefox on Linux. Empty when unknown."`
+	Device    string    `json:"device" doc:"The name given at login, or a description of the User-Agent, such as Firefox on Linux. Empty if unknown."`
 	CreatedAt time.Time `json:"created_at"`
 	RenewedAt time.Time `json:"renewed_at" doc:"When its latest token was issued."`
 	ExpiresAt time.Time `json:"expires_at" doc:"In the year 9999 for an app, whose token lasts until it is revoked."`
-	Current   bool      `json:"current" doc:"Whether it is that of the request's token."`
+	Current   bool      `json:"current" doc:"Whether this is the login that made the request."`
 
 	App *AuthorizedApp `json:"app,omitempty" doc:"Set for the token of an OAuth app. The device is then the app's name."`
 }

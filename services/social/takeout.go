@@ -56,18 +56,18 @@ type Imported struct {
 	Lists     int    `json:"lists" doc:"Lists created."`
 	Members   int    `json:"list_members" doc:"Accounts now on lists, including those that already were."`
 	Tags      int    `json:"followed_tags" doc:"Hashtags now followed, including those that already were."`
-	Files     int    `json:"files" doc:"Pictures, videos and sounds that were uploaded."`
+	Files     int    `json:"files" doc:"Media files uploaded."`
 	Skipped   []Skip `json:"skipped" nullable:"false" doc:"What was skipped, and why."`
 	Complete  bool   `json:"complete" doc:"Whether the archive has its end line. If not, part of it is missing."`
 }
 
 // Skip counts the lines of an archive that were skipped for one reason.
 type Skip struct {
-	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote or poll-votes for posts that were imported without that."`
+	Type   string `json:"type" doc:"The type of the skipped lines; or reply, quote or poll-votes for posts that were imported without that part."`
 	Reason string `json:"reason" enum:"exists,deleted,future,invalid,malformed,no-such-list,no-such-post,no-such-user,not-importable,repeated,unknown,yourself"`
 	Count  int    `json:"count"`
 	Line   int    `json:"line" doc:"The first of these lines, counted from 1."`
-	Detail string `json:"detail,omitempty" doc:"What is wrong with the first of them, or who is not here."`
+	Detail string `json:"detail,omitempty" doc:"The error for the first of them, or the accounts that were not found."`
 }
 
 // The reasons of a Skip.

@@ -2,7 +2,7 @@ package social
 
 // TrendingTag is a hashtag that more people use than is usual for it.
 type TrendingTag struct {
-	Tag     string  `json:"tag" doc:"Without #, normalised for comparison."`
+	Tag     string  `json:"tag" doc:"Normalized, without #."`
 	Posts   int     `json:"posts" doc:"Public posts of the last 24 hours with the hashtag."`
 	Authors int     `json:"authors" doc:"The accounts that wrote these posts."`
 	Usual   float64 `json:"usual" doc:"The average number of accounts that used it per day in the six days before."`

@@ -14,16 +14,16 @@ type User struct {
 	Username    string `json:"username"`
 	DisplayName string `json:"display_name"`
 	Bio         string `json:"bio"`
-	Avatar      string `json:"avatar,omitempty" doc:"A path on any node, of a picture that was uploaded; an https URL; or the id of an image stored elsewhere."`
-	Header      string `json:"header,omitempty" doc:"The wide picture of the profile, like avatar."`
+	Avatar      string `json:"avatar,omitempty" doc:"The path of an uploaded image on any node, an https URL, or the ID of an image stored elsewhere."`
+	Header      string `json:"header,omitempty" doc:"The profile's header image, in the same form as avatar."`
 	// Fields is nil if there are none. It is a pointer so that users can be compared.
-	Fields    *[]ProfileField `json:"fields,omitempty" nullable:"false" doc:"What the user adds to the profile, such as a website or pronouns, in the user's order. Text, not HTML."`
+	Fields    *[]ProfileField `json:"fields,omitempty" nullable:"false" doc:"Extra profile fields, such as a website or pronouns, in the user's order. Plain text, not HTML."`
 	CreatedAt time.Time       `json:"created_at"`
 
 	Locked       bool     `json:"locked,omitempty" doc:"Whether new followers must be approved."`
-	Unsearchable bool     `json:"unsearchable,omitempty" doc:"Whether search leaves out the account and its posts."`
+	Unsearchable bool     `json:"unsearchable,omitempty" doc:"Whether the account and its posts are excluded from search."`
 	Role         Role     `json:"role,omitempty" enum:"admin,moderator,member" doc:"Absent means member."`
-	Standing     Standing `json:"standing,omitempty" enum:"silenced,suspended,pending" doc:"silenced: only its followers see what it does. pending: its sign-up waits for approval. Only moderators find accounts that are suspended or pending."`
+	Standing     Standing `json:"standing,omitempty" enum:"silenced,suspended,pending" doc:"silenced: only followers see its activity. pending: its sign-up is awaiting approval. Only moderators can see suspended and pending accounts."`
 }
 
 // ProfileField is a line that a user adds to the profile, such as a website.
@@ -62,7 +62,7 @@ type UserPatch struct {
 // Notice tells an account's owner what the system or a moderator did to the account.
 type Notice struct {
 	ID          string    `json:"id"`
-	Kind        string    `json:"kind" enum:"renamed,moderated" doc:"moderated: a moderator did something; answer with POST /v1/appeals. renamed: when a network split healed, an earlier claim to the username turned up, so the account was given another."`
+	Kind        string    `json:"kind" enum:"renamed,moderated" doc:"moderated: a moderator took action; you can appeal with POST /v1/appeals. renamed: the account was renamed because another account had claimed the username first during a network split."`
 	At          time.Time `json:"at"`
 	OldUsername string    `json:"old_username"`
 	NewUsername string    `json:"new_username" doc:"The username to log in with now; the password has not changed."`

@@ -10,7 +10,7 @@ import (
 type Webhook struct {
 	ID          string   `json:"id"`
 	URL         string   `json:"url"`
-	Events      []string `json:"events" nullable:"false" doc:"What is sent: kinds of notification, * for all of them, message:CHANNEL for the messages of a channel, post.updated and post.deleted, or, to operators, post."`
+	Events      []string `json:"events" nullable:"false" doc:"The events to send: notification kinds, * for all of them, message:CHANNEL for a channel's messages, post.updated, post.deleted, or (for operators) post."`
 	Description string   `json:"description,omitempty"`
 	Enabled     bool     `json:"enabled" doc:"Whether events are sent. A receiver that answers 410 Gone disables its webhook."`
 	Reason      string   `json:"disabled_reason,omitempty" doc:"Why it is disabled."`
@@ -82,11 +82,11 @@ const (
 
 // WebhookDelivery is the delivery of one event to one webhook.
 type WebhookDelivery struct {
-	ID         string        `json:"id" doc:"The event id, sent as webhook-id with every attempt, so that receivers can drop duplicates."`
+	ID         string        `json:"id" doc:"The event ID, sent as webhook-id with every attempt, so that receivers can drop duplicates."`
 	Event      string        `json:"event"`
 	State      DeliveryState `json:"state" enum:"pending,delivered,dead"`
-	Attempts   int           `json:"attempts" doc:"Attempts since the delivery was created or requested again."`
-	LastStatus int           `json:"last_status,omitempty" doc:"The HTTP status of the last reply; absent when there was none."`
+	Attempts   int           `json:"attempts" doc:"Attempts since the delivery was created or resent."`
+	LastStatus int           `json:"last_status,omitempty" doc:"The HTTP status of the last response; absent if there was none."`
 	LastError  string        `json:"last_error,omitempty" doc:"What went wrong with the last attempt."`
 
 	CreatedAt     time.Time  `json:"created_at" doc:"When the event happened."`

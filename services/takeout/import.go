@@ -52,7 +52,7 @@ func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, 
 	}
 	if err := lines.Err(); err != nil {
 		if errors.Is(err, bufio.ErrTooLong) {
-			return im.done, social.InvalidField("body", "line %d has more than %d bytes", im.line+1, MaxLine)
+			return im.done, social.InvalidField("body", "line %d is longer than %d bytes", im.line+1, MaxLine)
 		}
 		return im.done, fmt.Errorf("read export: %w", err)
 	}

@@ -51,7 +51,7 @@ func readTable(r io.Reader, kind string) (*table, error) {
 		return nil, fmt.Errorf("read list of accounts: %w", err)
 	}
 	if len(file) > MaxTable {
-		return nil, social.InvalidField("body", "is a list of accounts with more than %d bytes: split it", MaxTable)
+		return nil, social.InvalidField("body", "is a list of accounts larger than %d bytes; split it", MaxTable)
 	}
 	separators := ",;\t"
 	if first, rest, _ := bytes.Cut(file, []byte("\n")); bytes.HasPrefix(first, []byte("sep=")) && len(first) == len("sep=,") {
@@ -65,7 +65,7 @@ func readTable(r io.Reader, kind string) (*table, error) {
 		t.split(file, separator)
 		if t.findHeader() || t.findAddresses() {
 			if t.kind == "" {
-				return nil, social.InvalidField("type", "is needed, since this list does not tell what its accounts are to you: following, blocks or mutes")
+				return nil, social.InvalidField("type", "is required, because the file does not say what kind of list it is: following, blocks or mutes")
 			}
 			return t, nil
 		}
@@ -162,7 +162,7 @@ func (im *importing) takeTable(ctx context.Context, t *table) error {
 			address = t.address.FindStringSubmatch(row[t.account])
 		}
 		if address == nil {
-			im.skip(t.kind, social.SkipMalformed, "no address like ada@example.org", im.line)
+			im.skip(t.kind, social.SkipMalformed, "not an address like ada@example.org", im.line)
 			continue
 		}
 		p := person{Username: address[1], address: address[0]}

@@ -206,7 +206,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, ref string) (soc
 	}
 	u, err := s.users.Get(ctx, ref)
 	if err == nil && u.ID != who.User {
-		return u, social.Errorf(social.Forbidden, "an account is exported and imported only with its own token")
+		return u, social.Errorf(social.Forbidden, "you can export and import only your own account")
 	}
 	return u, err
 }

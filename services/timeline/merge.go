@@ -108,7 +108,7 @@ func (s *Service) mergedInto(ctx context.Context, reader string) ([]string, erro
 func (s *Service) readMerged(ctx context.Context, reader string) ([]string, error) {
 	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyMerged, reader, "", false, maxMerged))
 	if err != nil {
-		return nil, fmt.Errorf("read whose posts are merged for %s: %w", reader, err)
+		return nil, fmt.Errorf("read merged authors for %s: %w", reader, err)
 	}
 	if len(entries) == 0 {
 		return nil, nil

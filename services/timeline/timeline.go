@@ -73,7 +73,7 @@ func New(cfg Config) (*Service, error) {
 	}
 	kept, err := newCaches(cfg.CacheBytes)
 	if err != nil {
-		return nil, fmt.Errorf("make caches of timelines: %w", err)
+		return nil, fmt.Errorf("create timeline caches: %w", err)
 	}
 	kept.homes.Subscribe(cfg.Subscriptions, schema.FamilyHome)
 	kept.merged.Subscribe(cfg.Subscriptions, schema.FamilyMerged, schema.FamilyFollowing)
@@ -107,7 +107,7 @@ func (s *Service) scanHome(ctx context.Context, reader, after string, older bool
 // Mentions lists the posts that mention who, as far as who may see them.
 func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
-		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see who mentions you")
+		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your mentions")
 	}
 	f.Context = social.InNotifications
 	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
@@ -119,7 +119,7 @@ func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.Po
 func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	forms := text.Spellings(tag)
 	if len(forms) == 0 {
-		return social.Page[*social.Post]{}, social.InvalidField("tag", "must be letters, digits and _ of any script, not digits alone, at most %d", social.MaxTag)
+		return social.Page[*social.Post]{}, social.InvalidField("tag", "must be letters, digits and _ in any script, not only digits, and at most %d characters", social.MaxTag)
 	}
 	f.Tag, f.Public = forms[0], true
 	return s.page(ctx, viewer, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {

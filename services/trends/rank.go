@@ -119,7 +119,7 @@ func compare(a, b social.TrendingTag) int {
 // verify refuses an answer that does not fit the request.
 func (a *answer) verify(r request) error {
 	if len(a.Tags) > max(maxTags, len(r.Tags)) {
-		return errors.New("the answer is beyond what was asked for")
+		return errors.New("the response exceeds the requested limits")
 	}
 	for _, t := range a.Tags {
 		if social.FoldTag(t.Tag) != t.Tag || t.Posts < 0 || t.Authors < 0 || !(t.Usual >= 0) || math.IsInf(t.Usual, 0) {

@@ -22,7 +22,7 @@ const (
 // partitions.
 func (c *Counter) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
-		Log: c.cfg.Log, Consumer: consumer, Name: "the count of trends", Logger: c.cfg.Logger,
+		Log: c.cfg.Log, Consumer: consumer, Name: "trend counting", Logger: c.cfg.Logger,
 		Chunk: readChunk, Take: c.take, Tend: c.tend, Gather: pause, Idle: idleFactor,
 	}).Run(ctx)
 }

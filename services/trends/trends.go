@@ -95,7 +95,7 @@ func NewCounter(cfg CounterConfig) *Counter {
 	c := &Counter{cfg: cfg, parts: map[store.Partition]*part{}}
 	if cfg.Metrics != nil {
 		cfg.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "grapevine_trends_posts", Help: "Posts with hashtags that this node keeps count of.",
+			Name: "grapevine_trends_posts", Help: "Posts with hashtags that this node is counting.",
 		}, func() float64 { return float64(c.posts()) }))
 	}
 	return c

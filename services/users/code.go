@@ -56,7 +56,7 @@ func (s *Service) signature(signed []byte, a account) []byte {
 	return mac.Sum(nil)[:codeSignature]
 }
 
-var errNoCode = &social.Error{Kind: social.NotFound, Field: "code", Detail: "is wrong, used or too old; ask for another"}
+var errNoCode = &social.Error{Kind: social.NotFound, Field: "code", Detail: "is invalid, used or expired; request a new one"}
 
 // openCode returns the account and the purpose of a code that is good.
 func (s *Service) openCode(ctx context.Context, code string) (account, purpose, error) {

@@ -87,7 +87,7 @@ func (s *Service) proven(ctx context.Context, who social.Identity, ref, field, p
 	}
 	ok, err := s.hasPassword(ctx, a, password)
 	if err == nil && !ok {
-		err = &social.Error{Kind: social.Forbidden, Field: field, Detail: "is not the password of the account"}
+		err = &social.Error{Kind: social.Forbidden, Field: field, Detail: "is not the account's password"}
 	}
 	return a, err
 }

@@ -34,7 +34,7 @@ func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password 
 	}
 	key, err := totp.Generate(totp.GenerateOpts{Issuer: "Grapevine", AccountName: a.user.Username})
 	if err != nil {
-		return social.Enrolment{}, fmt.Errorf("make a secret: %w", err)
+		return social.Enrolment{}, fmt.Errorf("create a secret: %w", err)
 	}
 	var qr bytes.Buffer
 	picture, err := key.Image(qrPixels, qrPixels)
@@ -42,7 +42,7 @@ func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password 
 		err = png.Encode(&qr, picture)
 	}
 	if err != nil {
-		return social.Enrolment{}, fmt.Errorf("draw a secret: %w", err)
+		return social.Enrolment{}, fmt.Errorf("generate a secret: %w", err)
 	}
 	return social.Enrolment{Secret: key.Secret(), URI: key.URL(), QR: qr.Bytes()},
 		s.secure(ctx, who.User, nil, schema.Text(schema.FieldNewFactor, key.Secret()))
@@ -88,7 +88,7 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 	return codes, err
 }
 
-var errNotShown = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "is not what the authenticator shows now; check the clock of its device"}
+var errNotShown = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
 
 // DisableTwoFactor makes the password enough again.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
@@ -137,7 +137,7 @@ func (s *Service) second(ctx context.Context, a account, code string) (err error
 		return nil
 	}
 	if code == "" {
-		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is needed: log in with the code of your authenticator, or a recovery code"}
+		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is required: enter the code from your authenticator app, or a recovery code"}
 	}
 	reset, err := s.takeAttempt(ctx, a.user.ID, forLogIn)
 	if err != nil {
@@ -149,7 +149,7 @@ func (s *Service) second(ctx context.Context, a account, code string) (err error
 	}
 	w.Mutations = append(w.Mutations, reset...)
 	if _, err = s.rows.Write(ctx, w); errors.Is(err, store.ErrExists) || errors.Is(err, store.ErrNotFound) {
-		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is wrong or was used; wait for the next one"}
+		return &social.Error{Kind: social.Unauthenticated, Field: "code", Detail: "is wrong or already used; wait for the next code"}
 	}
 	return err
 }

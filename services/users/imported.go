@@ -29,7 +29,7 @@ func Imported(u social.User, now time.Time) (ms []store.Mutation, username strin
 		return nil, "", err
 	}
 	if u.CreatedAt.After(now.Add(time.Minute)) {
-		return nil, "", social.InvalidField("created_at", "lies in the future")
+		return nil, "", social.InvalidField("created_at", "is in the future")
 	}
 	account := store.Mutation{Key: schema.User(u.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeUser(u)}
 	for id, value := range map[uint8]string{schema.FieldAvatar: u.Avatar, schema.FieldHeader: u.Header} {
@@ -51,8 +51,8 @@ func Imported(u social.User, now time.Time) (ms []store.Mutation, username strin
 func ImportedCredentials(user string, credential crdt.Row, hash, address string) (fields []store.FieldValue, ms []store.Mutation, err error) {
 	if hash = strings.TrimSpace(hash); hash != "" {
 		if _, _, _, err := parsePHC(hash); err != nil && !isBcrypt(hash) {
-			return nil, nil, social.InvalidField("password_hash", "must be a bcrypt hash ($2a$, $2b$ or $2y$) of a cost up to 15, or an Argon2id hash "+
-				"in PHC format of at most 64 MiB and 10 passes; leave others out, and give the account an email to set a password with")
+			return nil, nil, social.InvalidField("password_hash", "must be a bcrypt hash ($2a$, $2b$ or $2y$) with a cost of at most 15, or an Argon2id hash in "+
+				"PHC format with at most 64 MiB and 10 passes; otherwise omit it and set an email, so that the user can reset the password")
 		}
 		if had, _ := schema.DecodeCredential(credential); had.PHC == "" {
 			fields = append(fields, schema.Text(schema.FieldHash, hash))

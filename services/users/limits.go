@@ -34,7 +34,7 @@ type checks struct {
 }
 
 func newLimits() *limits {
-	const passwords, mail = "too many wrong passwords", "too much e-mail was asked for"
+	const passwords, mail = "too many wrong passwords", "too many emails were requested"
 	return &limits{
 		pair:       ratelimit.New(10, 30*time.Second, passwords),
 		client:     ratelimit.New(300, 2*time.Second, passwords),
@@ -165,7 +165,7 @@ func (s *Service) takeAttempt(ctx context.Context, user, purpose string) (reset 
 	prefix := schema.CodeAttempts(user, purpose)
 	n, last, reset, err := s.attempts(ctx, prefix)
 	if err != nil {
-		return nil, fmt.Errorf("read the attempts at a code: %w", err)
+		return nil, fmt.Errorf("read two-factor attempts: %w", err)
 	}
 	now := s.now()
 	for {

@@ -127,7 +127,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Cu
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			found, err := schema.ScanEach(ctx, s.rows, schema.Of(schema.FamilyLogIn, who.User, after, true, limit), schema.Of(schema.FamilyGrant, who.User, after, true, limit))
 			if err != nil {
-				return nil, fmt.Errorf("read log-ins: %w", err)
+				return nil, fmt.Errorf("read logins: %w", err)
 			}
 			entries := slices.Concat(found...)
 			slices.SortFunc(entries, func(a, b store.Entry) int { return strings.Compare(b.Key.Sort, a.Key.Sort) })
@@ -199,7 +199,7 @@ func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) 
 	granted, err := schema.Confirm(ctx, func(ctx context.Context) (bool, error) {
 		rows, err := s.rows.GetMany(ctx, []store.Key{schema.LogIn(who.User, id), schema.Revoked(who.User, id), schema.Grant(who.User, id)})
 		if err == nil && id != who.TokenID && !rows[0].Exists() && !rows[1].Exists() && !rows[2].Exists() {
-			err = social.Errorf(social.NotFound, "you have no log-in %.40q", id)
+			err = social.Errorf(social.NotFound, "you have no login %.40q", id)
 		}
 		return err == nil && rows[2].Exists(), err
 	})

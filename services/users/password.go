@@ -62,7 +62,7 @@ func newHasher(cfg Config) (*hasher, error) {
 		cfg.HashCost = DefaultCost
 	}
 	if cfg.HashParallel < 0 || cfg.HashWaiting < 0 {
-		return nil, errors.New("bounds of password hashing must be positive")
+		return nil, errors.New("password hashing limits must be positive")
 	}
 	return &hasher{
 		cost:    cfg.HashCost,
@@ -82,7 +82,7 @@ func (h *hasher) inTurn(ctx context.Context, compute func()) error {
 	select {
 	case h.waiting <- struct{}{}:
 	default:
-		return social.Errorf(social.Overloaded, "too many log-ins are waiting; try again shortly")
+		return social.Errorf(social.Overloaded, "too many logins are waiting; try again shortly")
 	}
 	defer func() { <-h.waiting }()
 	select {
@@ -182,7 +182,7 @@ func parsePHC(phc string) (c Cost, salt, hash []byte, err error) {
 		return c, nil, nil, fmt.Errorf("PHC hash: %w", err)
 	}
 	if len(salt) < 8 || len(salt) > 64 || len(hash) < 16 || len(hash) > 64 {
-		return c, nil, nil, errors.New("PHC salt or hash of a length out of range")
+		return c, nil, nil, errors.New("PHC salt or hash length out of range")
 	}
 	return c, salt, hash, nil
 }

@@ -128,7 +128,7 @@ func (s *Service) MuteWords(ctx context.Context, who social.Identity, ref string
 		return err
 	}
 	if len(words) > social.MaxMutedWords || text.NewPhrases(words).Len() < len(words) {
-		return social.InvalidField("words", "must be at most %d, and none empty", social.MaxMutedWords)
+		return social.InvalidField("words", "must have at most %d entries, none of them empty", social.MaxMutedWords)
 	}
 	for i, word := range words {
 		if err := validateText(fmt.Sprintf("words[%d]", i), word, social.MaxPhrase, unicode.IsControl); err != nil {
@@ -154,7 +154,7 @@ func endedPictures(u social.User, patch social.UserPatch) ([]store.Mutation, err
 			continue
 		}
 		if social.MediaOf(*p.next) != "" {
-			return nil, social.InvalidField(p.name, "is the path of another picture; upload this one with PUT /v1/users/{user}/%s", p.name)
+			return nil, social.InvalidField(p.name, "is the path of a different image; upload the image with PUT /v1/users/{user}/%s", p.name)
 		}
 		ms = append(ms, schema.EndPicture(u.ID, p.old)...)
 	}

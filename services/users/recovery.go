@@ -45,7 +45,7 @@ func addressOf(typed string) (string, error) {
 		a, err = mail.ParseAddress(a.Address) // fails for one that needs quotes
 	}
 	if err != nil || len(a.Address) > maxAddress {
-		return "", social.InvalidField("email", "must be one address, such as ada@example.org")
+		return "", social.InvalidField("email", "must be a single email address, such as ada@example.org")
 	}
 	return a.Address, nil
 }
@@ -110,7 +110,7 @@ func (s *Service) readdress(ctx context.Context, a account, address string) erro
 // address. They are looked up afterwards, so neither the result nor its time tells whether there are any.
 func (s *Service) AskForReset(ctx context.Context, username, address string) (err error) {
 	if (username == "") == (address == "") {
-		return social.InvalidField("username", "give either this or email")
+		return social.InvalidField("username", "set either this or email")
 	}
 	if _, err := addressOf(username); err == nil {
 		username, address = "", username // forms often have one field for both

@@ -77,7 +77,7 @@ func (s *Service) again(ctx context.Context, n social.NewUser, a account) (socia
 	if !ok {
 		return social.Session{}, false, &social.Error{
 			Kind: social.Conflict, Field: "Idempotency-Key",
-			Detail: "the key was used with another password, or the password was changed since; log in, or take another key",
+			Detail: "the key was used with a different password, or the password has changed since; log in, or use a new key",
 		}
 	}
 	session, who := s.session(a.user, a.Generation)

@@ -147,7 +147,7 @@ func (s *Service) admitted(ctx context.Context, name, password string) (a accoun
 func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
 	a, err := s.verified(ctx, username, password)
 	if err == nil && a.suspension == "" {
-		err = social.Errorf(social.Conflict, "the account is not suspended; log in, and send its token")
+		err = social.Errorf(social.Conflict, "the account is not suspended; log in and use its token")
 	}
 	return social.Identity{User: a.user.ID}, a.suspension, err
 }
@@ -173,7 +173,7 @@ func (s *Service) verified(ctx context.Context, username, password string) (a ac
 func (s *Service) keptOut(ctx context.Context, a account) error {
 	switch a.user.Standing {
 	case social.Pending:
-		return social.Errorf(social.Forbidden, "the account waits for a moderator's approval; try again later")
+		return social.Errorf(social.Forbidden, "the account is awaiting a moderator's approval; try again later")
 	case social.Suspended:
 		row, err := s.rows.Get(ctx, schema.Action(a.suspension))
 		if err != nil {
@@ -183,7 +183,7 @@ func (s *Service) keptOut(ctx context.Context, a account) error {
 		if err != nil {
 			return err
 		}
-		return social.Errorf(social.Forbidden, "the account is suspended: “%s”; you can answer once, with POST /v1/appeals", act.Reason)
+		return social.Errorf(social.Forbidden, "the account is suspended: “%s”; you can appeal once with POST /v1/appeals", act.Reason)
 	}
 	return nil
 }

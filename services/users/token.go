@@ -121,7 +121,7 @@ func newTokenCache() (*tokenCache, error) {
 		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
 	})
 	if err != nil {
-		return nil, fmt.Errorf("make token cache: %w", err)
+		return nil, fmt.Errorf("create token cache: %w", err)
 	}
 	return &tokenCache{opened: opened}, nil
 }
@@ -195,7 +195,7 @@ func (s *Service) opened(token string) (*openedToken, error) {
 	}
 	slot, ok := social.SlotOf(g.User)
 	if !ok {
-		return nil, errors.New("token of no user")
+		return nil, errors.New("token has no user")
 	}
 	t := &openedToken{Identity: g, slot: store.Slot(slot)}
 	s.tokens.opened.Set(hash, t)

@@ -131,7 +131,7 @@ func New(cfg Config) (*Service, error) {
 	return &Service{
 		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, mixed: cfg.Mixed, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
-		signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many accounts are being made from your address"),
+		signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}, nil
 }
 
@@ -185,7 +185,7 @@ func (s *Service) lookUp(ctx context.Context, ref string) (string, error) {
 		return s.claimant(ctx, name)
 	}
 	if _, ok := social.SlotOf(ref); !ok {
-		return "", social.Errorf(social.NotFound, "%.40q is not the id of a user; a username is written with an @ before it", ref)
+		return "", social.Errorf(social.NotFound, "%.40q is not a user ID; to use a username, put @ in front of it", ref)
 	}
 	return ref, nil
 }
@@ -275,7 +275,7 @@ func (s *Service) own(ctx context.Context, who social.Identity, ref string) (soc
 		return social.User{}, err
 	}
 	if u.ID != who.User {
-		return social.User{}, social.Errorf(social.Forbidden, "an account changes only with its own token")
+		return social.User{}, social.Errorf(social.Forbidden, "you can change only your own account")
 	}
 	return u, nil
 }

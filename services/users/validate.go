@@ -31,7 +31,7 @@ func validateNew(n social.NewUser) error {
 // validateName checks a folded name that a user wants.
 func validateName(name string) error {
 	if !validName(name) {
-		return social.InvalidField("username", "must be 1 to %d of a-z, 0-9 and _", social.MaxUsername)
+		return social.InvalidField("username", "must be 1 to %d characters from a-z, 0-9 and _", social.MaxUsername)
 	}
 	if social.Reserved(name) {
 		return social.InvalidField("username", "%s is reserved; choose another", name)
@@ -47,7 +47,7 @@ func validatePassword(field, p string) error {
 		return social.InvalidField(field, "must have %d to %d characters", social.MinPassword, social.MaxPassword)
 	}
 	if strings.ContainsFunc(p, unicode.IsControl) {
-		return social.InvalidField(field, "must not contain control characters, such as the end of a line")
+		return social.InvalidField(field, "must not contain control characters such as line breaks")
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func validatePatch(p social.UserPatch) error {
 			return err
 		}
 		if *p.DisplayName != "" && !text.Seen(*p.DisplayName) {
-			return social.InvalidField("display_name", "must have something that can be seen")
+			return social.InvalidField("display_name", "must not be blank")
 		}
 	}
 	if p.Bio != nil {
@@ -122,7 +122,7 @@ func validatePatch(p social.UserPatch) error {
 // validateFields checks the lines that a user adds to the profile.
 func validateFields(fields []social.ProfileField) error {
 	if len(fields) > social.MaxProfileFields {
-		return social.InvalidField("fields", "must be at most %d, are %d", social.MaxProfileFields, len(fields))
+		return social.InvalidField("fields", "must have at most %d entries, has %d", social.MaxProfileFields, len(fields))
 	}
 	for i, f := range fields {
 		for _, part := range []struct {
@@ -134,7 +134,7 @@ func validateFields(fields []social.ProfileField) error {
 				return err
 			}
 			if !text.Seen(part.text) {
-				return social.InvalidField(field, "must not be empty; leave the whole field out to remove it")
+				return social.InvalidField(field, "must not be empty; omit the whole field to remove it")
 			}
 		}
 	}

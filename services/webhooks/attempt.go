@@ -70,7 +70,7 @@ func (w *Worker) attempt(ctx context.Context, q *queue, host string, d delivery)
 		d.due = w.cfg.Now().Add(w.cfg.Backoff(min(d.missed, warnMissed)))
 		again = true
 		if d.missed == warnMissed && ctx.Err() == nil {
-			w.cfg.Logger.Warn("an attempt to send to a webhook is made later, again", "webhook", q.hook.Sort, "delivery", d.id, "err", err)
+			w.cfg.Logger.Warn("could not attempt a webhook delivery; will retry", "webhook", q.hook.Sort, "delivery", d.id, "err", err)
 		}
 	}
 	w.mu.Lock()
@@ -123,7 +123,7 @@ func (w *Worker) deliver(ctx context.Context, hook store.Key, d *delivery) (agai
 	case !h.Enabled:
 		return w.bury(ctx, key, d, told, "the webhook is disabled: "+h.Reason)
 	case full:
-		return w.bury(ctx, key, d, told, fmt.Sprintf("%d others were waiting", social.MaxWaitingDeliveries))
+		return w.bury(ctx, key, d, told, fmt.Sprintf("%d other deliveries were pending", social.MaxWaitingDeliveries))
 	}
 	if act != "" {
 		claim := hook.Sort + " " + act
@@ -278,7 +278,7 @@ func (w *Worker) record(ctx context.Context, key store.Key, d *delivery, p schem
 	}
 	if rand.N(sweepOdds) == 0 {
 		if err := w.sweep(ctx, key); err != nil && ctx.Err() == nil {
-			w.cfg.Logger.Debug("old deliveries are removed later", "webhook", hookOf(key).Sort, "err", err)
+			w.cfg.Logger.Debug("could not remove old deliveries; will retry", "webhook", hookOf(key).Sort, "err", err)
 		}
 	}
 	return false, nil

@@ -40,13 +40,13 @@ func (s *Service) checkURL(text string) error {
 	case err != nil || u.Opaque != "" || u.Scheme != "http" && u.Scheme != "https":
 		return refuse("must be an http or https URL, such as https://example.com/hook")
 	case u.User != nil:
-		return refuse("must not have a user or password: the signature proves who sends")
+		return refuse("must not contain a user or password; verify the signature to authenticate requests")
 	case strings.Contains(text, "#"):
 		return refuse("must not have a fragment")
 	case u.Hostname() == "":
-		return refuse("must name a host")
+		return refuse("must include a host")
 	case strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r >= unicode.MaxASCII }):
-		return refuse("must be in visible ASCII: encode other characters (xn-- in the host, %%XX elsewhere)")
+		return refuse("must be printable ASCII; encode other characters (xn-- in the host, %%XX elsewhere)")
 	}
 	if port := u.Port(); port != "" {
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
@@ -63,7 +63,7 @@ func (s *Service) checkHost(host string) error {
 	addr, err := netip.ParseAddr(host)
 	local := host == "localhost" || strings.HasSuffix(host, ".localhost")
 	if local || err == nil && !s.cfg.Permitted(addr) {
-		return social.InvalidField("url", "must name a host on the public Internet, unless the operator sets webhook-allow-private")
+		return social.InvalidField("url", "must point to a public host, unless the operator sets webhook-allow-private")
 	}
 	return nil
 }
@@ -91,11 +91,13 @@ func foldEvents(events []string, operators bool) ([]string, error) {
 		switch {
 		case message:
 			if channel = social.FoldChannel(channel); channel == "" {
-				return nil, social.InvalidField("events", "must name a channel of 1 to %d of a-z, 0-9, point, - and _ after %s", social.MaxChannel, social.MessageEvent)
+				return nil, social.InvalidField("events", "must have a channel name of 1 to %d characters from a-z, 0-9, period, - and _ after %s", social.MaxChannel, social.MessageEvent)
 			}
 			event = social.MessageEvent + channel
 		case !known(event, operators):
-			return nil, social.InvalidField("events", "must be kinds of notifications (mention, reply, like, repost, follow, friend_accept and, for accounts, friend_request and follow_request), * for all kinds, message:CHANNEL, post.updated, post.deleted or, for operators, post; %.40q is none", event)
+			return nil, social.InvalidField("events", "must be notification kinds (mention, reply, like, repost, follow, friend_accept and, for accounts, "+
+				"friend_request and follow_request), * for all kinds, message:CHANNEL, post.updated, post.deleted or, for operators, post; %.40q "+
+				"is not one of these", event)
 		}
 		folded = append(folded, event)
 	}

@@ -152,7 +152,7 @@ func (s *Service) delivery(ctx context.Context, who social.Identity, hook, id st
 func (s *Service) enabled(ctx context.Context, who social.Identity, id string) error {
 	h, err := s.hook(ctx, who, id)
 	if err == nil && !h.Enabled {
-		return social.Errorf(social.Conflict, "the webhook is disabled (%s): enable it first", h.Reason)
+		return social.Errorf(social.Conflict, "the webhook is disabled (%s); enable it first", h.Reason)
 	}
 	return err
 }

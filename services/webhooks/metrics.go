@@ -19,11 +19,11 @@ func newMetrics(r prometheus.Registerer, w *Worker) *metrics {
 			return value()
 		})
 	}
-	gauge("pending_deliveries", "Deliveries that wait, of the partitions that this node leads.",
+	gauge("pending_deliveries", "Pending deliveries in the partitions that this node leads.",
 		func() float64 { return float64(w.size) })
-	gauge("active_attempts", "Attempts under way.",
+	gauge("active_attempts", "Attempts in progress.",
 		func() float64 { return float64(w.active) })
-	gauge("oldest_pending_seconds", "How long ago that was told which has waited longest, 0 when nothing waits.", func() float64 {
+	gauge("oldest_pending_seconds", "Age of the oldest pending delivery, or 0.", func() float64 {
 		at, waits := w.oldest()
 		if !waits {
 			return 0
@@ -32,10 +32,10 @@ func newMetrics(r prometheus.Registerer, w *Worker) *metrics {
 	})
 	m := &metrics{
 		attempts: factory.NewCounterVec(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "webhooks", Name: "attempts_total",
-			Help: "Attempts by outcome: accepted (2xx), refused (any other reply), unreachable (no reply), withdrawn (nothing left to send)."},
+			Help: "Attempts by outcome: accepted (2xx), refused (any other response), unreachable (no response), withdrawn (nothing left to send)."},
 			[]string{"outcome"}),
 		dead: factory.NewCounter(prometheus.CounterOpts{Namespace: "grapevine", Subsystem: "webhooks", Name: "dead_total",
-			Help: "Deliveries that were given up."}),
+			Help: "Deliveries that failed permanently."}),
 	}
 	// Create each series at 0: rates and alerts miss the first event of a series that
 	// begins with it.

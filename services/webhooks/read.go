@@ -149,7 +149,7 @@ func (w *Worker) note(p store.Partition, k store.Key, row, hook crdt.Row) {
 		}
 	}
 	if err != nil {
-		w.cfg.Logger.Error("a delivery to a webhook cannot be read", "key", k, "err", err)
+		w.cfg.Logger.Error("could not read a webhook delivery", "key", k, "err", err)
 		return
 	}
 	if _, held := w.parts[p]; held {

@@ -79,7 +79,7 @@ func (s *Service) register(ctx context.Context, who social.Identity, h schema.Ho
 		return social.Webhook{}, fmt.Errorf("count webhooks of %s: %w", who.User, err)
 	}
 	if n >= social.MaxWebhooks {
-		return social.Webhook{}, social.Errorf(social.Conflict, "you have %d webhooks: delete one first", n)
+		return social.Webhook{}, social.Errorf(social.Conflict, "you have reached the limit of %d webhooks; delete one first", n)
 	}
 	slot, _ := social.SlotOf(who.User)
 	h.ID, h.Keys.Current = social.OrderedID(slot, s.cfg.Now()), newNonce()
@@ -255,7 +255,7 @@ func (s *Service) send(ctx context.Context, w store.Write) error {
 	return nil
 }
 
-func anonymous() error { return social.Errorf(social.Unauthenticated, "log in to keep webhooks") }
+func anonymous() error { return social.Errorf(social.Unauthenticated, "log in to use webhooks") }
 
 func noWebhook(id string) error {
 	return social.Errorf(social.NotFound, "you have no webhook %.40q", id)

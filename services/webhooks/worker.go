@@ -129,7 +129,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 func (w *Worker) Run(ctx context.Context) {
 	defer w.sends.Wait()
 	logtail.New(logtail.Config{
-		Log: w.cfg.Log, Consumer: consumer, Name: "the delivery of webhooks", Logger: w.cfg.Logger,
+		Log: w.cfg.Log, Consumer: consumer, Name: "webhook delivery", Logger: w.cfg.Logger,
 		Families: []store.Family{schema.FamilyWebhook, schema.FamilyWebhookDelivery},
 		Chunk:    readChunk, Take: w.takeUp, Tend: w.tend, Due: w.startDue, Wake: w.nudged,
 	}).Run(ctx)

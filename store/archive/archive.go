@@ -94,14 +94,14 @@ func (s Summary) Whole() bool { return s.Partitions == s.Header.Partitions() }
 // Errors of reading.
 var (
 	// ErrNoArchive is returned for a file that does not begin with Magic.
-	ErrNoArchive = errors.New("archive: this is no backup of a Grapevine cluster")
+	ErrNoArchive = errors.New("archive: not a Grapevine backup")
 	// ErrVersion is returned for a format that this release does not read.
-	ErrVersion = errors.New("archive: the backup is of another version of the format")
+	ErrVersion = errors.New("archive: unsupported backup format version")
 	// ErrDamaged is wrapped by errors about content that has changed since it was
 	// written.
 	ErrDamaged = errors.New("archive: the backup is damaged")
 	// ErrTruncated is wrapped, together with ErrDamaged, when the end is missing.
-	ErrTruncated = errors.New("its end is missing")
+	ErrTruncated = errors.New("it is truncated")
 	// ErrWriting is wrapped by errors of writing the file.
 	ErrWriting = errors.New("archive: the backup cannot be written")
 	// ErrTooLarge is returned for a row that is larger than any engine accepts.

@@ -86,7 +86,7 @@ func newDecoder() (*zstd.Decoder, error) {
 func unpack(d *zstd.Decoder, f frame) ([]store.Entry, error) {
 	plain, err := d.DecodeAll(f.body, nil)
 	if err != nil {
-		return nil, damagedf("a block of partition %d cannot be unpacked: %w", f.partition, err)
+		return nil, damagedf("a block of partition %d cannot be decompressed: %w", f.partition, err)
 	}
 	rows, err := consumeRecords(plain)
 	if err != nil {

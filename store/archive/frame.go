@@ -77,7 +77,7 @@ func (r *frames) next() (frame, error) {
 	case errors.Is(err, io.EOF):
 		return frame{}, io.EOF
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return frame{}, damagedf("%w, from byte %d on", ErrTruncated, at)
+		return frame{}, damagedf("%w, starting at byte %d", ErrTruncated, at)
 	case err != nil:
 		return frame{}, fmt.Errorf("archive: reading: %w", err)
 	}
@@ -91,7 +91,7 @@ func (r *frames) next() (frame, error) {
 	r.at += int64(n)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return frame{}, damagedf("%w, from byte %d on", ErrTruncated, at)
+		return frame{}, damagedf("%w, starting at byte %d", ErrTruncated, at)
 	case err != nil:
 		return frame{}, fmt.Errorf("archive: reading: %w", err)
 	}
@@ -116,10 +116,10 @@ func parseFrame(raw []byte) (frame, error) {
 		raw:       raw,
 	}
 	if int(binary.BigEndian.Uint32(raw[7:])) != len(f.body) {
-		return frame{}, damagedf("a frame's length is not what it says")
+		return frame{}, damagedf("a frame has the wrong length")
 	}
 	if sum := xxh3.Hash128(raw[:end]).Bytes(); string(sum[:]) != string(f.checksum()) {
-		return frame{}, damagedf("a checksum differs")
+		return frame{}, damagedf("checksum mismatch")
 	}
 	return f, nil
 }

@@ -50,7 +50,7 @@ type Gatherer struct {
 // Fill adds the wanted partitions to an archive. It takes each from a source that has it,
 // and tries another one if that fails.
 func (g *Gatherer) Fill(ctx context.Context, out *Writer, wanted []store.Partition) error {
-	g.out, g.total, g.rows, g.last = out, len(wanted), 0, errors.New("none that has it is alive")
+	g.out, g.total, g.rows, g.last = out, len(wanted), 0, errors.New("no owner is alive")
 	g.missing = make(map[store.Partition]struct{}, len(wanted))
 	for _, p := range wanted {
 		g.missing[p] = struct{}{}
@@ -141,5 +141,5 @@ func (g *Gatherer) add(ctx context.Context, from Source, id store.Partition) (ro
 
 func (g *Gatherer) lacks() error {
 	ids := slices.Sorted(maps.Keys(g.missing))
-	return fmt.Errorf("no caught-up owner gave %d of %d partitions, the first of them %d: %w", len(ids), g.total, ids[0], g.last)
+	return fmt.Errorf("no up-to-date owner returned %d of %d partitions, starting with partition %d: %w", len(ids), g.total, ids[0], g.last)
 }

@@ -25,18 +25,18 @@ func ParseLocation(s string) (Location, error) {
 	scheme, _, remote := strings.Cut(s, "://")
 	switch {
 	case s == "":
-		return Location{}, errors.New("must name a directory or s3://BUCKET/PREFIX")
+		return Location{}, errors.New("must be a directory or s3://BUCKET/PREFIX")
 	case !remote:
 		return Location{Dir: s}, nil
 	case scheme+"://" != s3Scheme:
-		return Location{}, fmt.Errorf("%s:// is not known: it must be a directory or s3://BUCKET/PREFIX", scheme)
+		return Location{}, fmt.Errorf("%s:// is not supported; use a directory or s3://BUCKET/PREFIX", scheme)
 	}
 	u, err := url.Parse(s)
 	if err != nil || u.Host == "" || u.Port() != "" || u.Fragment != "" {
 		return Location{}, errors.New("must be s3://BUCKET/PREFIX, and may end with ?endpoint=URL&region=NAME")
 	}
 	if u.User != nil {
-		return Location{}, errors.New("must not have keys: give them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in ~/.aws/credentials")
+		return Location{}, errors.New("must not contain credentials; put them in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in ~/.aws/credentials")
 	}
 	query := u.Query()
 	l := Location{
@@ -46,7 +46,7 @@ func ParseLocation(s string) (Location, error) {
 	query.Del("endpoint")
 	query.Del("region")
 	for name := range query {
-		return Location{}, fmt.Errorf("?%s is not known: only endpoint and region are", name)
+		return Location{}, fmt.Errorf("?%s is not supported; only endpoint and region are", name)
 	}
 	return l, CheckEndpoint(l.Endpoint)
 }
@@ -55,7 +55,7 @@ func ParseLocation(s string) (Location, error) {
 func CheckEndpoint(endpoint string) error {
 	u, err := url.Parse(endpoint)
 	if endpoint != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "") {
-		return errors.New("the endpoint must be a URL such as https://s3.example.org:9000, without keys and path")
+		return errors.New("the endpoint must be a URL such as https://s3.example.org:9000, without credentials or a path")
 	}
 	return nil
 }

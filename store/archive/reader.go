@@ -124,7 +124,7 @@ func (a *Reader) enter(f frame) error {
 		return err
 	}
 	if int(f.partition) >= a.read.Header.Partitions() || a.seen[f.partition] {
-		return damagedf("partition %d is there twice, or is none of the cluster's", f.partition)
+		return damagedf("partition %d is duplicated or out of range", f.partition)
 	}
 	a.seen[f.partition], a.within = true, true
 	return nil
@@ -141,7 +141,7 @@ func (a *Reader) end(f frame) error {
 		return damagedf("it holds %d partitions and %d rows, and should hold %d and %d", a.read.Partitions, a.read.Rows, t.Partitions, t.Rows)
 	}
 	if _, err := a.in.next(); !errors.Is(err, io.EOF) {
-		return damagedf("something follows its end, at byte %d", a.in.at)
+		return damagedf("unexpected data after the end, at byte %d", a.in.at)
 	}
 	a.read.Bytes, a.read.Digest = a.in.at, fmt.Sprintf("%x", sum)
 	return io.EOF

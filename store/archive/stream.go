@@ -122,14 +122,14 @@ type partitionReader struct {
 func (p *partitionReader) begin(f frame) error {
 	var begin beginRecord
 	if f.kind != kindBegin || f.index != 0 {
-		return damagedf("partition %d does not begin at its beginning", f.partition)
+		return damagedf("partition %d has no start frame", f.partition)
 	}
 	if err := decode(f.body, &begin); err != nil {
 		return err
 	}
 	vector, rest, err := causal.ConsumeVector(begin.Vector)
 	if err != nil || len(rest) > 0 || begin.First > begin.Last {
-		return damagedf("the beginning of partition %d cannot be read", f.partition)
+		return damagedf("the start of partition %d cannot be read", f.partition)
 	}
 	p.head = Partition{ID: f.partition, First: begin.First, Last: begin.Last, Vector: vector}
 	p.index, p.read = 1, endRecord{}
@@ -140,7 +140,7 @@ func (p *partitionReader) begin(f frame) error {
 // whether it ends the partition.
 func (p *partitionReader) follow(f frame) (rows int, ended bool, err error) {
 	if f.partition != p.head.ID || f.index != p.index {
-		return 0, false, damagedf("frame %d of partition %d is not where it belongs", f.index, f.partition)
+		return 0, false, damagedf("frame %d of partition %d is out of order", f.index, f.partition)
 	}
 	p.index++
 	switch f.kind {

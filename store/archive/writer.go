@@ -93,7 +93,7 @@ func (w *Writer) copy(in *frames, want store.Partition) (read endRecord, err err
 		return read, err
 	}
 	if f.partition != want {
-		return read, damagedf("the stream is of partition %d instead of %d", f.partition, want)
+		return read, damagedf("the stream contains partition %d instead of %d", f.partition, want)
 	}
 	for ended := false; ; {
 		if err := w.keep(f); err != nil || ended {

@@ -108,9 +108,9 @@ func (db *DB) patiently(step func() error) error {
 		case errors.Is(err, errInDoubt):
 			return err
 		case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE):
-			what, remedy, pause = "a file descriptor", "raise the limit of open files (ulimit -Hn)", 100*time.Millisecond
+			what, remedy, pause = "a file descriptor", "raise the open file limit (ulimit -Hn)", 100*time.Millisecond
 		case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
-			what, remedy, pause = "space", "make room on the file system", time.Second
+			what, remedy, pause = "space", "free some disk space", time.Second
 		default:
 			return err
 		}

@@ -91,7 +91,7 @@ func Open(ctx context.Context, cfg Config) (*DB, error) {
 		cfg.ScrubEvery = DefaultScrubEvery
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("badgerdb: make the data directory: %w", err)
+		return nil, fmt.Errorf("badgerdb: create the data directory: %w", err)
 	}
 	space := &watermark{min: cfg.MinFreeBytes, measure: freeBytesIn(cfg.Dir)}
 	if err := space.enoughToOpen(); err != nil {
@@ -196,7 +196,7 @@ func (db *DB) shutDown() error {
 	db.metrics.unregister()
 	err := db.closeFiles()
 	if err != nil && !errors.Is(err, ErrDamaged) {
-		return fmt.Errorf("badgerdb: close: %w; check that the directory is there, and can be written", err)
+		return fmt.Errorf("badgerdb: close: %w; check that the directory exists and is writable", err)
 	}
 	return err
 }

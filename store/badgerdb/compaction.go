@@ -24,7 +24,7 @@ const maxOverlap = 12
 const compressionRatio = 2
 
 var (
-	errStopped    = errors.New("the engine closes")
+	errStopped    = errors.New("the engine is closing")
 	errUnreadable = errors.New("a table cannot be read")
 )
 

@@ -52,7 +52,7 @@ func (c *compactor) run() {
 				return
 			}
 			c.db.log.Warn("tables cannot be compacted: nothing is lost, but writes will stall", "dir", c.db.dir, "error", err,
-				"do", "check the free space, and the limit of open files")
+				"do", "check the free disk space and the open file limit")
 			again = time.After(compactAgain)
 		}
 		select {

@@ -17,8 +17,8 @@ var ErrDamaged = errors.New("the data directory is damaged")
 // remedy tells the operator what to do about damage. It mentions --join because a node
 // that founded its cluster without --join would found another one if started with an
 // empty directory.
-const remedy = "move it away and start again with --join and the gossip address of another node: " +
-	"the node comes back empty and copies its data from the others; one that has no others needs a backup (grapevine restore)"
+const remedy = "move it away and restart with --join and the gossip address of another node, from which this node will copy its data; if there is no " +
+	"other node, restore a backup (grapevine restore)"
 
 // harm returns why the engine refuses reads, nil if it does not.
 func (db *DB) harm() error {

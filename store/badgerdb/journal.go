@@ -168,7 +168,7 @@ func readJournals(dir string, after uint64) (layers []layer, err error) {
 	length := 0
 	for i, b := range buffers {
 		if b.version != after+1 || i > 0 && length != int(binary.BigEndian.Uint32(b.data[recordHeader+8:])) {
-			return nil, fmt.Errorf("what was written before %s is missing from %s or from a log (*.mem)", journalName(b.version), journalName(b.version-1))
+			return nil, fmt.Errorf("writes from before %s are missing from %s or from a log (*.mem)", journalName(b.version), journalName(b.version-1))
 		}
 		var l layer
 		if l, length, err = replay(b); err != nil {
@@ -187,7 +187,7 @@ func replay(b *buffer) (l layer, length int, err error) {
 		l, length = b.add(length+recordHeader, end), end
 	}
 	if bytes.Contains(b.data[min(length+recordHeader, len(b.data)):], b.data[saltAt:recordHeader]) {
-		err = fmt.Errorf("the record at byte %d is not as it was written, and others follow it", length)
+		err = fmt.Errorf("the record at byte %d is corrupt, and other records follow it", length)
 	}
 	return l, length, err
 }

@@ -23,13 +23,13 @@ var _ prometheus.Collector = (*metrics)(nil)
 
 var (
 	commitsDesc  = describe("commits_total", "Batches committed.")
-	syncsDesc    = describe("syncs_total", "Synced transactions that the commits took.")
-	diskDesc     = describe("disk_bytes", "Bytes of the file system that the engine takes.")
-	freeDesc     = describe("free_bytes", "Bytes that the file system has left.")
+	syncsDesc    = describe("syncs_total", "Synced transactions used by the commits.")
+	diskDesc     = describe("disk_bytes", "Disk space used by the engine, in bytes.")
+	freeDesc     = describe("free_bytes", "Free disk space, in bytes.")
 	readOnlyDesc = describe("read_only", "1 when too little space is left for writes.")
 	tablesDesc   = describe("level_tables", "Tables in a level of the LSM tree.", "level")
 	sizeDesc     = describe("level_bytes", "Bytes in a level of the LSM tree.", "level")
-	cacheDesc    = describe("cache_hit_ratio", "Part of look-ups that a cache answered.", "cache")
+	cacheDesc    = describe("cache_hit_ratio", "Cache hit ratio.", "cache")
 )
 
 func describe(name, help string, labels ...string) *prometheus.Desc {

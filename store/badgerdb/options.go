@@ -66,7 +66,7 @@ func badgerOptions(cfg Config) badger.Options {
 func explain(dir string, err error) error {
 	switch {
 	case errors.Is(err, workaround.ErrLocked):
-		return fmt.Errorf("badgerdb: open %s: another process%s uses this data directory; stop it, or give this node a directory of its own", dir, holder(dir))
+		return fmt.Errorf("badgerdb: open %s: another process%s is using this data directory; stop it, or give this node its own directory", dir, holder(dir))
 	case workaround.IsDamage(err):
 		return fmt.Errorf("badgerdb: open %s: %w; %s: %w", dir, ErrDamaged, remedy, err)
 	}

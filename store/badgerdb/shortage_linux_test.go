@@ -32,7 +32,7 @@ func SmallDisk(t *testing.T, size string) string {
 
 func TestADiskThatFillsUpDuringAMoveOnlyHoldsItUp(t *testing.T) {
 	t.Parallel()
-	for _, then := range []string{"there is space again", "the engine closes"} {
+	for _, then := range []string{"there is space again", "the engine is closing"} {
 		t.Run(then, func(t *testing.T) {
 			t.Parallel()
 			disk, log := SmallDisk(t, "128m"), make(lines, 1)
@@ -62,11 +62,11 @@ func TestADiskThatFillsUpDuringAMoveOnlyHoldsItUp(t *testing.T) {
 				t.Errorf("has %q, and a commit returns %v", keysOf(t, db), err)
 			}
 
-			if then == "the engine closes" {
+			if then == "the engine is closing" {
 				must(t, db.Close())
 			}
 			must(t, os.Remove(ballast))
-			if moved.Wait(); then == "the engine closes" {
+			if moved.Wait(); then == "the engine is closing" {
 				db, err = Open(t.Context(), cfg)
 				must(t, err)
 			}

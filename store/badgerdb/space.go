@@ -81,7 +81,7 @@ func (w *watermark) enoughToOpen() error {
 		return fmt.Errorf("measure free space: %w", err)
 	}
 	if need := min(w.min, minOpenBytes); free < need {
-		return fmt.Errorf("%d MiB are free and recovery may need %d: make room on the file system: %w",
+		return fmt.Errorf("%d MiB are free and recovery may need %d; free some disk space: %w",
 			free>>20, need>>20, store.ErrNoSpace)
 	}
 	return nil

@@ -60,7 +60,7 @@ func (s *Store) fetch(ctx context.Context, id store.BlockID) ([]byte, error) {
 	good, errs := s.ask(ctx, s.others(r, r.PartitionOf(id.Slot())), 1, getPatience, func(ctx context.Context, node p2p.NodeID) error {
 		data, err := s.call(ctx, node, protoGet, id[:])
 		if err == nil && store.BlockIDOf(data) != id {
-			err = fmt.Errorf("blocks: %s sent other content for %s", node.Short(), id)
+			err = fmt.Errorf("blocks: %s sent the wrong content for %s", node.Short(), id)
 		}
 		if err != nil {
 			return err

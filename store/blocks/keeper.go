@@ -136,14 +136,14 @@ func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 	for first := range 256 {
 		if err := w.group(ctx, byte(first)); err != nil {
 			if ctx.Err() == nil {
-				s.cfg.Log.Warn("blocks of files will be looked at again", "error", err)
+				s.cfg.Log.Warn("could not check file blocks; will retry", "error", err)
 			}
 			return false
 		}
 	}
 	s.missing.Store(w.missing.Load())
 	if w.undone.Load() > 0 {
-		s.cfg.Log.Debug("some blocks of files could not be copied yet", "blocks", w.undone.Load())
+		s.cfg.Log.Debug("could not copy some file blocks; will retry", "blocks", w.undone.Load())
 		return false
 	}
 	s.mu.Lock()
@@ -310,7 +310,7 @@ func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) e
 			return ctx.Err()
 		}
 		if err != nil {
-			w.s.cfg.Log.Debug("blocks of files cannot be handed over yet", "to", owner.Short(), "error", err)
+			w.s.cfg.Log.Debug("could not hand off file blocks; will retry", "to", owner.Short(), "error", err)
 			w.undone.Add(int64(len(strays)))
 			return nil
 		}
@@ -370,7 +370,7 @@ func (s *Store) Changed(ctx context.Context, ids []store.BlockID) error {
 			})
 		case !isUsed && has:
 			if err := s.cfg.Disk.Renew(id); err != nil {
-				s.cfg.Log.Debug("a block may go early", "block", id, "error", err)
+				s.cfg.Log.Debug("a block may be removed early", "block", id, "error", err)
 			}
 		}
 	}

@@ -24,22 +24,22 @@ type Tally struct{ Blocks, Bytes int64 }
 func newMetrics(r prometheus.Registerer, missing func() int64) *metrics {
 	m := &metrics{
 		fetched: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_blocks_fetched_total", Help: "Blocks of files that this node lacked, as an owner, and got from others.",
+			Name: "grapevine_blocks_fetched_total", Help: "Missing file blocks that this node fetched from other owners.",
 		}),
 		damaged: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "grapevine_blocks_damaged_total", Help: "Blocks of files that were found damaged on this node's disk.",
+			Name: "grapevine_blocks_damaged_total", Help: "Damaged file blocks found on this node's disk.",
 		}),
 	}
 	if r != nil {
 		r.MustRegister(m.fetched, m.damaged,
 			prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-				Name: "grapevine_blocks_missing", Help: "Blocks of files that this node should have, as an owner, and could not get yet.",
+				Name: "grapevine_blocks_missing", Help: "File blocks that this node owns but has not been able to fetch yet.",
 			}, func() float64 { return float64(missing()) }),
 			prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-				Name: "grapevine_blocks", Help: "Blocks of files on this node's disk.",
+				Name: "grapevine_blocks", Help: "File blocks on this node's disk.",
 			}, func() float64 { return float64(m.total().Blocks) }),
 			prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-				Name: "grapevine_blocks_bytes", Help: "Size of the blocks of files on this node's disk.",
+				Name: "grapevine_blocks_bytes", Help: "Size of the file blocks on this node's disk.",
 			}, func() float64 { return float64(m.total().Bytes) }))
 	}
 	return m

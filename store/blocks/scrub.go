@@ -20,7 +20,7 @@ func (s *Store) Scrub(ctx context.Context) {
 		for ; first < 256; first++ {
 			held, err := s.cfg.Disk.List(byte(first))
 			if err != nil {
-				s.cfg.Log.Warn("blocks of files cannot be verified", "error", err)
+				s.cfg.Log.Warn("could not verify file blocks", "error", err)
 			}
 			for _, h := range held {
 				began := time.Now()

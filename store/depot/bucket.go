@@ -82,7 +82,7 @@ func (b *bucket) failed(err error) error {
 func (b *bucket) unlock() error {
 	keys, err := b.keys.GetWithContext(b.api.CredContext())
 	if err == nil && keys.AccessKeyID == "" {
-		err = errors.New("no keys are given: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or write ~/.aws/credentials")
+		err = errors.New("no credentials found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or create ~/.aws/credentials")
 	}
 	return b.failed(err)
 }

@@ -86,7 +86,7 @@ func (s *Store) pieces(rows []store.Entry, durability int) ([]restoreRequest, er
 	open := map[store.Partition]int{}  // its index in out
 	for _, e := range rows {
 		if len(e.Key.Sort) > store.MaxSort || !e.Row.Exists() {
-			return nil, fmt.Errorf("replica: %v is no row of a backup", e.Key)
+			return nil, fmt.Errorf("replica: %v is not a valid backup row", e.Key)
 		}
 		p := s.partitionOf(e.Key.Slot)
 		encoded := e.Row.Append(appendKey(nil, e.Key))

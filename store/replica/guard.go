@@ -64,7 +64,7 @@ func (g *guard) offend(peer p2p.NodeID, now time.Time) bool {
 }
 
 // errShunned is the answer to a peer that is being ignored.
-var errShunned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed messages; messages of this peer go unread for a while"}
+var errShunned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed messages; temporarily ignoring this peer"}
 
 // guarded refuses the requests of ignored peers without decoding them.
 func (s *Store) guarded(h p2p.Handler) p2p.Handler {
@@ -78,7 +78,7 @@ func (s *Store) guarded(h p2p.Handler) p2p.Handler {
 }
 
 // errLater is returned for a batch in a later version of its encoding.
-var errLater = errors.New("replica: batch in a later version of its encoding")
+var errLater = errors.New("replica: batch uses a newer encoding")
 
 // laterInterval is the minimum time between warnings about later versions.
 const laterInterval = time.Minute
@@ -89,14 +89,14 @@ const laterInterval = time.Minute
 func (s *Store) malformed(from p2p.NodeID, err error) error {
 	if errors.Is(err, errLater) || errors.Is(err, ring.ErrLater) {
 		s.seldom.Do(func() {
-			s.log.Warn("a peer runs a later build and says what this one cannot read; finish the upgrade",
+			s.log.Warn("a peer runs a newer version and sent a message that this node cannot read; finish the upgrade",
 				"peer", from.Short(), "error", err)
 		})
 		return &p2p.RemoteError{Code: "later", Message: err.Error()}
 	}
 	s.metrics.malformed.Inc()
 	if s.guard.offend(from, time.Now()) {
-		s.log.Warn("a peer keeps sending malformed messages; they go unread for a while",
+		s.log.Warn("a peer keeps sending malformed messages; ignoring it temporarily",
 			"peer", from.Short(), "for", penalty, "error", err)
 	}
 	return &p2p.RemoteError{Code: "malformed", Message: err.Error()}

@@ -126,7 +126,7 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 		d.hintHolders[peer] = keeps
 	} else {
 		d.hintHolders[peer] = refused
-		s.log.Debug("a peer does not hold a hint", "peer", peer.Short(), "error", err)
+		s.log.Debug("a peer did not store a hint", "peer", peer.Short(), "error", err)
 	}
 	d.wake()
 }

@@ -110,7 +110,7 @@ func (t *txn) renew() {
 	t.then = append(t.then, func() {
 		t.s.identity.set(id)
 		t.s.metrics.incarnations.Inc()
-		t.s.log.Info("new incarnation: the disk was not proved to hold all writes of the old one", "replica", id.replica)
+		t.s.log.Info("new incarnation: the disk may be missing writes of the previous one", "replica", id.replica)
 		t.s.ringChanged.raise() // so that the ring view gets the new id
 	})
 }
@@ -137,13 +137,13 @@ func (s *Store) rolledBack(of causal.Replica, peer p2p.NodeID, p store.Partition
 	if faulty(trustOldDisk) || s.identity.now().replica != of {
 		return
 	}
-	s.log.Warn("this disk is older than what a peer has seen of it: it was restored or copied", "peer", peer.Short(), "partition", p)
+	s.log.Warn("this disk is missing writes that a peer has seen from it: it was restored or copied", "peer", peer.Short(), "partition", p)
 	w := &renewal{of: of, done: make(chan error, 1)}
 	if err := s.submit(s.ctx, w); err != nil {
 		return // closing
 	}
 	if err := <-w.done; err != nil {
-		s.log.Error("no new incarnation", "error", err)
+		s.log.Error("could not start a new incarnation", "error", err)
 	}
 }
 

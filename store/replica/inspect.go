@@ -181,7 +181,7 @@ func (s *Store) Held(p store.Partition, keys []store.Key) ([]crdt.Row, *causal.V
 	}
 	for _, k := range keys {
 		if s.partitionOf(k.Slot) != p {
-			return nil, nil, fmt.Errorf("replica: key %s is not of partition %d", k, p)
+			return nil, nil, fmt.Errorf("replica: key %s is not in partition %d", k, p)
 		}
 	}
 	seen := s.partitions[p].snapshot()

@@ -34,7 +34,7 @@ func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
 	if s.guard.shuns("node-b", time.Now()) {
 		t.Error("the peer is shunned")
 	}
-	if n := strings.Count(said.String(), "a peer runs a later build"); n != 1 {
+	if n := strings.Count(said.String(), "a peer runs a newer version"); n != 1 {
 		t.Errorf("said %d times: %s", n, &said)
 	}
 }

@@ -153,7 +153,7 @@ func (s *Store) concludeLeaving() error {
 		return nil
 	}
 	if s.leaving.finish() {
-		s.log.Info("left: the owners have all that was here")
+		s.log.Info("left the cluster: the new owners have all of this node's data")
 	}
 	return nil
 }

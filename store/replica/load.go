@@ -37,7 +37,7 @@ func loadRecords(snapshot store.Snapshot, _ *placement, partitions []*partition)
 	return scanAll(snapshot, spaceRecords, func(key, value []byte) error {
 		p, err := parseRecordKey(key)
 		if err == nil && int(p) >= len(partitions) {
-			err = errors.New("a record is of no partition")
+			err = errors.New("a record belongs to no partition")
 		}
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 	return scanAll(snapshot, spaceDots, func(key, _ []byte) error {
 		id, d, err := parseDotKey(key)
 		if err == nil && int(id) >= len(partitions) {
-			err = errors.New("a logged dot lies in no partition")
+			err = errors.New("a logged dot belongs to no partition")
 		}
 		if err != nil {
 			return err

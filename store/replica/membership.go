@@ -126,7 +126,7 @@ func (s *Store) receiveRing(from p2p.NodeID, message []byte) {
 		return // not joined: the view is requested explicitly
 	}
 	if err := s.adopt(v); err != nil {
-		s.log.Warn("ring view of a peer refused", "error", err)
+		s.log.Warn("rejected a peer's ring view", "error", err)
 	}
 }
 
@@ -233,7 +233,7 @@ func (s *Store) runMembership() {
 	for {
 		again, err := s.advance()
 		if err != nil && s.ctx.Err() == nil {
-			s.log.Error("cannot change this node's place in the ring", "error", err)
+			s.log.Error("cannot update this node's ring entry", "error", err)
 		}
 		timer := time.NewTimer(again)
 		select {
@@ -284,7 +284,7 @@ func (s *Store) advance() (again time.Duration, err error) {
 	case s.leaving.begun() && m.State == ring.Gone:
 		return leaveRetry, s.concludeLeaving()
 	case m.State == ring.Gone:
-		s.log.Info("this node had been given up; it joins again")
+		s.log.Info("this node was forgotten; rejoining")
 		m.State, m.Epoch = ring.Joining, m.Epoch+1
 		s.describe(&m)
 	case m.State == ring.Leaving:
@@ -293,9 +293,9 @@ func (s *Store) advance() (again time.Duration, err error) {
 			return leaveRetry, nil
 		}
 		m.State = ring.Gone
-		s.log.Info("others have taken over: no longer in the ring")
+		s.log.Info("handoff complete: no longer in the ring")
 	case m.Replica != id.replica || m.Weight != s.cfg.Weight || m.Zone != s.cfg.Zone:
-		s.log.Info("the ring is told of this node anew", "replica", id.replica, "weight", s.cfg.Weight, "zone", s.cfg.Zone,
+		s.log.Info("updating this node's ring entry", "replica", id.replica, "weight", s.cfg.Weight, "zone", s.cfg.Zone,
 			"old weight", m.Weight, "old zone", m.Zone)
 		m.Epoch++
 		s.describe(&m)

@@ -28,22 +28,22 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	m := &metrics{
 		applied:    counter("applied_writes_total", "Writes applied on this node, whoever coordinated them."),
 		published:  counter("published_bytes_total", "Bytes of batches published to owners."),
-		pushed:     counter("pushed_batches_total", "Batches sent again because no acknowledgement came in time."),
-		rounds:     counter("sync_rounds_total", "Rounds of anti-entropy begun by this node."),
-		fetched:    counter("fetched_writes_total", "Writes that anti-entropy brought here."),
-		malformed:  counter("malformed_messages_total", "Messages of peers refused because they could not be read."),
-		clockAhead: counter("clock_ahead_total", "Writes stored whose timestamp lies over 60 s ahead of this clock."),
+		pushed:     counter("pushed_batches_total", "Batches resent because they were not acknowledged in time."),
+		rounds:     counter("sync_rounds_total", "Anti-entropy rounds started by this node."),
+		fetched:    counter("fetched_writes_total", "Writes received through anti-entropy."),
+		malformed:  counter("malformed_messages_total", "Malformed messages from peers that were rejected."),
+		clockAhead: counter("clock_ahead_total", "Stored writes whose timestamp is more than 60 s ahead of this node's clock."),
 	}
-	m.fetchedBytes = counter("fetched_bytes_total", "Bytes of rows and dots that anti-entropy brought here.")
-	m.snapshots = counter("snapshots_total", "Snapshots begun because what was missing here is no longer logged elsewhere.")
-	m.hints = counter("hints_total", "Writes taken as hints because no owner could be reached.")
-	m.dropped = counter("dropped_copies_total", "Copies of partitions dropped after every owner had proved to have them.")
-	m.incarnations = counter("incarnations_total", "New incarnations of this node, because its disk was not proved to be the newest.")
-	m.shunned = counter("shunned_messages_total", "Messages left unread because their sender sent too many malformed ones.")
-	m.repairs = counter("repaired_partitions_total", "Partitions whose rows differed from another owner's although the vectors did not.")
+	m.fetchedBytes = counter("fetched_bytes_total", "Bytes of rows and dots received through anti-entropy.")
+	m.snapshots = counter("snapshots_total", "Snapshots started because the missing writes are no longer in any peer's log.")
+	m.hints = counter("hints_total", "Writes stored as hints because no owner was reachable.")
+	m.dropped = counter("dropped_copies_total", "Partition copies dropped after all owners confirmed theirs.")
+	m.incarnations = counter("incarnations_total", "New incarnations of this node, started because its disk may have been out of date.")
+	m.shunned = counter("shunned_messages_total", "Messages ignored because their sender sent too many malformed ones.")
+	m.repairs = counter("repaired_partitions_total", "Partitions whose rows differed from another owner's despite equal version vectors.")
 	m.waited = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: "grapevine", Subsystem: "replica", Name: "queue_seconds",
-		Help:    "Time that writes, of clients and of peers, waited for their turn to be applied.",
+		Help:    "Time that writes from clients and peers waited to be applied.",
 		Buckets: prometheus.ExponentialBuckets(0.0001, 2.5, 13),
 	})
 	if r == nil {
@@ -65,8 +65,8 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 	}
 	total("cached_row_bytes", "Estimated memory of the cache of rows.", func(Totals) int64 { return int64(s.cache.Bytes()) })
 	total("log_entries", "Writes logged until every owner is known to have them.", func(t Totals) int64 { return t.LogEntries })
-	total("marked_rows", "Rows that remember a removal until what it removed has come.", func(t Totals) int64 { return t.Marks })
-	total("hint_bytes", "Bytes kept for owners that could not be reached.", func(t Totals) int64 { return t.HintBytes })
-	total("moved_bytes", "Bytes of copies that moved away, kept until every owner has proved its own.", func(t Totals) int64 { return t.MovedBytes })
+	total("marked_rows", "Tombstones waiting for the write that they remove.", func(t Totals) int64 { return t.Marks })
+	total("hint_bytes", "Bytes of hints held for unreachable owners.", func(t Totals) int64 { return t.HintBytes })
+	total("moved_bytes", "Bytes of moved partitions, kept until all owners confirm their copies.", func(t Totals) int64 { return t.MovedBytes })
 	return m
 }

@@ -22,7 +22,7 @@ func (s *Store) reindex() error {
 		return err
 	})
 	if err != nil || bytes.Equal(known, indexed) {
-		return wrapped("reading what is indexed", err)
+		return wrapped("reading the index", err)
 	}
 	missing := func(f store.Family) bool { return s.cfg.Indexed(f) && bytes.IndexByte(known, byte(f)) < 0 }
 	for from := []byte(nil); ; {
@@ -35,7 +35,7 @@ func (s *Store) reindex() error {
 		}
 		err := s.engine.Commit(s.ctx, &b)
 		if errors.Is(err, store.ErrNoSpace) {
-			s.log.Warn("the index lacks what earlier builds did not index, for want of space; it is completed at the next start")
+			s.log.Warn("not enough disk space to index rows from earlier versions; indexing resumes at the next start")
 			return nil
 		}
 		if err != nil || from == nil {

@@ -30,7 +30,7 @@ type compareReply struct {
 }
 
 // errUnsettled is returned while writes or a snapshot arrive.
-var errUnsettled = errors.New("replica: the partition is not quiet")
+var errUnsettled = errors.New("replica: the partition has writes in progress")
 
 // handleCompare compares the rows. If they differ, this node starts a repair too.
 func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRequest) (compareReply, error) {
@@ -97,7 +97,7 @@ func (s *Store) repair(id store.Partition) error {
 		if reply.Same {
 			continue
 		}
-		s.log.Info("rows of equal vectors differ: taking over what is there", "peer", peer.Short(), "partition", id)
+		s.log.Info("rows differ despite equal version vectors; copying the peer's rows", "peer", peer.Short(), "partition", id)
 		s.metrics.repairs.Inc()
 		return s.takeRows(s.ctx, peer, id) // and compare again later
 	}

@@ -35,11 +35,11 @@ func (s *Store) runTidy() {
 			if !s.stores(id) && !s.partitions[id].record().dropping {
 				extra = append(extra, id)
 			} else if err := s.tidyPartition(id); err != nil && s.ctx.Err() == nil {
-				s.log.Debug("a partition is left untidy", "partition", id, "error", err)
+				s.log.Debug("could not clean up a partition", "partition", id, "error", err)
 			}
 		}
 		if err := s.dropProved(extra); err != nil && s.ctx.Err() == nil {
-			s.log.Debug("copies that do not count are kept", "partitions", len(extra), "error", err)
+			s.log.Debug("could not drop stale copies", "partitions", len(extra), "error", err)
 		}
 	}
 }

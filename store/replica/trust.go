@@ -51,7 +51,7 @@ func (s *Store) trustWhatIsCovered() {
 		return // closing
 	}
 	if err := <-w.done; err != nil {
-		s.log.Warn("cannot note which partitions are whole", "error", err)
+		s.log.Warn("cannot record which partitions are complete", "error", err)
 		return
 	}
 	for i, id := range w.partitions {

@@ -13,7 +13,7 @@ import (
 var ErrMalformed = errors.New("ring: malformed view")
 
 // ErrLater is returned for a view that a later build has encoded.
-var ErrLater = errors.New("ring: view in a later version of its encoding")
+var ErrLater = errors.New("ring: view uses a newer encoding")
 
 // Bounds of a view. The largest encodes to less than p2p.MaxMessage.
 const (

@@ -28,7 +28,7 @@ const notes = "_export"
 const unfinished = ".part-*"
 
 // ErrOther is returned for a folder that has another export.
-var ErrOther = errors.New("the folder has another export")
+var ErrOther = errors.New("the folder contains another export")
 
 // Folder has a folder for each table, with a file for each partition that has rows of it. A file
 // has its name only when it is whole, so that an export can be continued.

@@ -14,10 +14,10 @@ import (
 )
 
 // ErrShared is returned if another program writes to the tables at the same time.
-var ErrShared = errors.New("another program has changed the tables meanwhile")
+var ErrShared = errors.New("another program has changed the tables")
 
 // ErrForeign is returned if a table is there that no replica has made.
-var ErrForeign = errors.New("the database has a table of another program")
+var ErrForeign = errors.New("the database contains a table that belongs to another program")
 
 // Failure is an error of the database, not of the feed.
 type Failure struct {
@@ -31,9 +31,9 @@ type Failure struct {
 // Unwrap returns the cause.
 func (f Failure) Unwrap() error { return f.error }
 
-const howToName = "write it as sqlite:grapevine.db or postgres://USER@HOST/DATABASE"
+const howToName = "use sqlite:grapevine.db or postgres://USER@HOST/DATABASE"
 
-const goesOn = "; then start this again: it goes on where it was"
+const goesOn = "; then run this command again to resume"
 
 // failure returns an error of a database with advice.
 func failure(err error) Failure {
@@ -41,14 +41,14 @@ func failure(err error) Failure {
 	if errors.As(err, &known) {
 		return known
 	}
-	do := "see what the database says of it" + goesOn
+	do := "check the database's error log" + goesOn
 	var lite *driver.Error
 	var server *pgconn.PgError
 	switch {
 	case errors.Is(err, ErrShared):
-		do = "end the other grapevine replica, or give this one a database of its own"
+		do = "stop the other grapevine replica, or give this one its own database"
 	case errors.Is(err, ErrForeign):
-		do = "name a database that is empty, or a file that is not there yet"
+		do = "use an empty database or a new file"
 	case errors.As(err, &lite):
 		do = adviceOfSQLite(lite.Code(), do)
 	case errors.As(err, &server):
@@ -56,7 +56,7 @@ func failure(err error) Failure {
 	case errors.As(err, new(*pgconn.ParseConfigError)):
 		do = howToName
 	case errors.As(err, new(net.Error)), errors.As(err, new(*pgconn.ConnectError)):
-		do = "check that PostgreSQL runs there and takes connections" + goesOn
+		do = "check that PostgreSQL is running and accepts connections" + goesOn
 	}
 	return Failure{err, do, transient(err)}
 }
@@ -73,7 +73,7 @@ func transient(err error) bool {
 		errors.Is(err, pgconn.ErrConnClosed) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-const noRoom = "make room on its disk" + goesOn
+const noRoom = "free some space on its disk" + goesOn
 
 // adviceOfSQLite returns what to do about a code of SQLite, whose lower byte is its kind.
 func adviceOfSQLite(code int, otherwise string) string {
@@ -81,11 +81,11 @@ func adviceOfSQLite(code int, otherwise string) string {
 	case codes.SQLITE_FULL, codes.SQLITE_IOERR:
 		return noRoom
 	case codes.SQLITE_NOTADB:
-		return "name a file of SQLite, or one that is not there yet"
+		return "use a SQLite file or a new file"
 	case codes.SQLITE_CANTOPEN, codes.SQLITE_READONLY, codes.SQLITE_PERM:
-		return "name a file in a directory that is there, and in which you may write"
+		return "use a file in an existing, writable directory"
 	case codes.SQLITE_BUSY, codes.SQLITE_LOCKED:
-		return "end the program that writes to the file" + goesOn
+		return "stop the program that is writing to the file" + goesOn
 	}
 	return otherwise
 }

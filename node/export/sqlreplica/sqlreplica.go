@@ -85,7 +85,7 @@ func (m *Replica) connect(ctx context.Context) (err error) {
 	case "postgres", "postgresql":
 		m.db, err = openPostgres(ctx, m.to)
 	default:
-		return Failure{error: errors.New("the name of the database must begin with sqlite: or postgres://"), Do: howToName}
+		return Failure{error: errors.New("the database must start with sqlite: or postgres://"), Do: howToName}
 	}
 	if err == nil {
 		err = m.prepare(ctx)

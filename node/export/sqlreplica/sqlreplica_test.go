@@ -254,7 +254,7 @@ func TestAFullDiskLosesNothing(t *testing.T) {
 	}
 	s := &script{lines: append(lines, mark("3", 0))}
 	var f Failure
-	if err := m.Follow(t.Context(), s.changes, false); !errors.As(err, &f) || !strings.Contains(f.Do, "make room") {
+	if err := m.Follow(t.Context(), s.changes, false); !errors.As(err, &f) || !strings.Contains(f.Do, "free some space") {
 		t.Errorf("it fails with %v, and says %q", err, f.Do)
 	}
 	if err := m.Close(); err != nil {
@@ -308,8 +308,8 @@ func TestWhatIsNoDatabaseIsRefusedWithAdvice(t *testing.T) {
 		"sqlite:":                            howToName,
 		"sqlite:///a.b":                      howToName,
 		"postgres://a:b:c/d?sslmode=perhaps": howToName,
-		"sqlite:" + filepath.Join(dir, "none", "a.db"): "name a file in a directory that is there",
-		"sqlite:" + foreign:                            "name a file of SQLite",
+		"sqlite:" + filepath.Join(dir, "none", "a.db"): "use a file in an existing, writable directory",
+		"sqlite:" + foreign:                            "use a SQLite file",
 	} {
 		m, err := Open(t.Context(), to, false)
 		var f Failure

@@ -78,7 +78,7 @@ func Rows(kind string, object json.RawMessage) ([]Row, error) {
 	}
 	o := made()
 	if err := json.Unmarshal(object, o); err != nil {
-		return nil, fmt.Errorf("a %s of the change feed: %w", kind, err)
+		return nil, fmt.Errorf("decode a %s from the change feed: %w", kind, err)
 	}
 	var rows []Row
 	for _, t := range Of(kind) {
@@ -93,7 +93,7 @@ func Rows(kind string, object json.RawMessage) ([]Row, error) {
 func (t *Table) Parts(id string) ([]string, error) {
 	parts := strings.Split(id, "/")
 	if len(parts) != t.ID {
-		return nil, fmt.Errorf("%q is no id of a %s", id, t.Type)
+		return nil, fmt.Errorf("%q is not a valid %s ID", id, t.Type)
 	}
 	return parts, nil
 }

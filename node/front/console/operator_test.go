@@ -156,8 +156,8 @@ func TestOfTwoNodesNobodyKnowsWhichIsCutOff(t *testing.T) {
 	pages[0].shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b"})
 	for _, p := range pages {
-		p.shows("#problems h2", "nobody can know which")
-		p.shows("#events li", "reaches only 1 of 2 nodes: nobody can know from here which half is cut off")
+		p.shows("#problems h2", "impossible to tell which")
+		p.shows("#events li", "reaches only 1 of 2 nodes: it cannot tell which half is cut off")
 		p.quiet()
 	}
 }
@@ -168,7 +168,7 @@ func TestANodeThatIsCutOffSuspectsItself(t *testing.T) {
 	p := operate(chromium(t), t, v.urls[0], "#/cluster")
 	p.shows("#verdict", "Healthy")
 	v.net.Partition([]p2p.NodeID{"node-a"}, []p2p.NodeID{"node-b", "node-c"})
-	p.shows("#problems h2", "node node-a, which was asked, reaches only 1 of 3 nodes")
+	p.shows("#problems h2", "the queried node, node-a, reaches only 1 of 3 nodes")
 	p.until(`document.querySelectorAll('#problems article').length <= 2 && !document.querySelector('#problems h2').textContent.includes('is down or cut off')`)
 	p.shows("#events li", "node-a reaches only 1 of 3 nodes")
 	v.net.Heal()

@@ -82,7 +82,7 @@ func New(c Config) (*Server, error) {
 		zone: zone{name: dns.CanonicalName(c.Name)}, nodes: c.Nodes, log: c.Log, senders: newSenders(),
 		answers: promauto.With(c.Metrics).NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_dns_answers_total",
-			Help: "Answers to DNS questions, by what they said.",
+			Help: "DNS responses, by result.",
 		}, []string{"rcode"}),
 	}
 	packets, stream, err := listen(c.Listen)
@@ -125,7 +125,7 @@ func (s *Server) serve(server *dns.Server) {
 	s.servers = append(s.servers, server)
 	s.done.Go(func() {
 		if err := server.ActivateAndServe(); err != nil {
-			s.log.Error("DNS is not answered any more", "error", err)
+			s.log.Error("the DNS server stopped", "error", err)
 		}
 	})
 	<-started // a server that has not started cannot be closed

@@ -58,7 +58,7 @@ func (x *Exchange) admit() (leave func(), err error) {
 	case full:
 		return nil, tooBusy()
 	case unfair:
-		return nil, &ratelimit.Error{Reason: "the node is busy and serves as many requests of yours as is fair; let some of them end", RetryAfter: time.Second}
+		return nil, &ratelimit.Error{Reason: "the node is busy and you have too many concurrent requests; wait for some to finish", RetryAfter: time.Second}
 	case admitted:
 	}
 	began := time.Now()
@@ -70,7 +70,7 @@ func (x *Exchange) admit() (leave func(), err error) {
 }
 
 func tooBusy() error {
-	return NewError(Overloaded, "", "the node serves as many requests as it can; try again later or ask another node")
+	return NewError(Overloaded, "", "the node is overloaded; try again later or try another node")
 }
 
 // admission bounds the requests in flight: in total by what the node can do and, when it
@@ -171,11 +171,11 @@ func (a *admission) state() (inFlight int, limit float64, shed [unfair + 1]uint6
 
 var (
 	descLimit = prometheus.NewDesc("grapevine_http_concurrency_limit",
-		"Requests that are taken at once; follows from what they take.", nil, nil)
+		"The current concurrency limit, which adapts to response times.", nil, nil)
 	descInFlight = prometheus.NewDesc("grapevine_http_requests_in_flight",
-		"Requests being served, probes and the operator's aside.", nil, nil)
+		"Requests in progress, excluding probes and operator requests.", nil, nil)
 	descShed = prometheus.NewDesc("grapevine_http_requests_shed_total",
-		"Requests that were refused without being served.", []string{"reason"}, nil)
+		"Requests rejected by load shedding.", []string{"reason"}, nil)
 )
 
 // Describe implements prometheus.Collector.

@@ -52,7 +52,7 @@ func (x *Exchange) authenticate(ctx context.Context) (social.Identity, error) {
 	}
 	who, err := x.gateway.cfg.Users.Authenticate(ctx, token)
 	if err == nil && who.Anonymous() {
-		err = NewError(Unauthorized, "Authorization", "the token is of no account")
+		err = NewError(Unauthorized, "Authorization", "the token does not belong to an account")
 	}
 	return who, err
 }

@@ -82,7 +82,7 @@ func (x *Exchange) closeAfterReply() { x.Header().Set("Connection", "close") }
 // TooLarge returns the error for a body of more than limit bytes, which is left unread.
 func (x *Exchange) TooLarge(limit int64) error {
 	x.closeAfterReply()
-	return NewError(TooLarge, "", fmt.Sprintf("the body of this request has at most %d bytes", limit))
+	return NewError(TooLarge, "", fmt.Sprintf("the request body must be at most %d bytes", limit))
 }
 
 // bodyError returns the error for a body that could not be read.
@@ -92,7 +92,7 @@ func (x *Exchange) bodyError(err error) error {
 	}
 	x.closeAfterReply()
 	if slow, ok := errors.AsType[net.Error](err); ok && slow.Timeout() {
-		return NewError(BodyTimeout, "", "the body stopped coming; send the request again")
+		return NewError(BodyTimeout, "", "timed out reading the request body; send the request again")
 	}
-	return NewError(BadRequest, "", "the body ended early")
+	return NewError(BadRequest, "", "the request body is truncated")
 }

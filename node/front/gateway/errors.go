@@ -26,22 +26,22 @@ type Class struct {
 var (
 	BadRequest      = Class{http.StatusBadRequest, "bad-request", "Malformed request", false}
 	Unauthorized    = Class{http.StatusUnauthorized, "unauthenticated", "No valid token", false}
-	Forbidden       = Class{http.StatusForbidden, "forbidden", "Not yours to do", false}
+	Forbidden       = Class{http.StatusForbidden, "forbidden", "Forbidden", false}
 	NotFound        = Class{http.StatusNotFound, "not-found", "Not found", false}
 	WrongMethod     = Class{http.StatusMethodNotAllowed, "method-not-allowed", "Method not allowed", false}
-	BodyTimeout     = Class{http.StatusRequestTimeout, "request-timeout", "The request came too slowly", false}
+	BodyTimeout     = Class{http.StatusRequestTimeout, "request-timeout", "Request timeout", false}
 	Conflict        = Class{http.StatusConflict, "conflict", "Conflict", false}
 	TooLarge        = Class{http.StatusRequestEntityTooLarge, "too-large", "Too large", false}
 	NotJSON         = Class{http.StatusUnsupportedMediaType, "unsupported-media-type", "Not JSON", false}
 	Invalid         = Class{http.StatusUnprocessableEntity, "invalid", "Invalid input", false}
 	RateLimited     = Class{http.StatusTooManyRequests, "rate-limited", "Too many attempts", false}
-	Canceled        = Class{499, "canceled", "The client went away", false}
+	Canceled        = Class{499, "canceled", "Client disconnected", false}
 	Internal        = Class{http.StatusInternalServerError, "internal", "Internal error", false}
 	Overloaded      = Class{http.StatusServiceUnavailable, "overloaded", "Too busy", true}
-	Unavailable     = Class{http.StatusServiceUnavailable, "unavailable", "Not reachable now", true}
-	Behind          = Class{http.StatusServiceUnavailable, "behind", "Your writes are not here yet", true}
-	UnderReplicated = Class{http.StatusServiceUnavailable, "durability", "Kept on fewer copies than asked for", false}
-	Uncertain       = Class{http.StatusServiceUnavailable, "uncertain", "It may or may not have been done", true}
+	Unavailable     = Class{http.StatusServiceUnavailable, "unavailable", "Unavailable", true}
+	Behind          = Class{http.StatusServiceUnavailable, "behind", "Your writes have not arrived yet", true}
+	UnderReplicated = Class{http.StatusServiceUnavailable, "durability", "Fewer copies than requested", false}
+	Uncertain       = Class{http.StatusServiceUnavailable, "uncertain", "Outcome unknown", true}
 	NoSpace         = Class{http.StatusInsufficientStorage, "no-space", "Out of disk space", false}
 )
 
@@ -67,19 +67,19 @@ var causes = []struct {
 	specific bool
 	detail   string
 }{
-	{store.ErrDurability, UnderReplicated, true, "the write stands on %s and spreads to the other owners as they return; do not repeat it without an Idempotency-Key"},
-	{store.ErrBehind, Behind, true, "no reachable owner has seen the writes that the Grapevine-Session token names; try again, or leave the token out to read what is here"},
-	{store.ErrUncertain, Uncertain, true, "the node that took the write was lost before it answered; look whether it stands, or repeat it with the same Idempotency-Key"},
-	{store.ErrNoSpace, NoSpace, true, "a node is short of disk space: it refuses files first, and then all writes; free some space there, or add a node"},
+	{store.ErrDurability, UnderReplicated, true, "the write is stored with %s and will replicate when the other owners return; do not repeat it without an Idempotency-Key"},
+	{store.ErrBehind, Behind, true, "no reachable owner has the writes in the Grapevine-Session token yet; try again, or omit the token to read possibly stale data"},
+	{store.ErrUncertain, Uncertain, true, "the node that accepted the write failed before it responded; check whether the write was stored, or repeat it with the same Idempotency-Key"},
+	{store.ErrNoSpace, NoSpace, true, "a node is low on disk space, so it rejects files first and then all writes; free some space there, or add a node"},
 	{store.ErrOverloaded, Overloaded, true, "too many writes are waiting; try again later"},
-	{store.ErrEarlierBuild, Unavailable, true, "the owners of the data still run an earlier build, which does not know this; try again when the upgrade is finished"},
-	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or ask another node"},
-	{store.ErrNotFound, NotFound, false, "there is no such thing"},
-	{store.ErrExists, Conflict, false, "it exists already"},
+	{store.ErrEarlierBuild, Unavailable, true, "the owners of the data run an earlier build that does not support this; try again after the upgrade"},
+	{store.ErrUnavailable, Unavailable, true, "no owner of the data can be reached; try again later or try another node"},
+	{store.ErrNotFound, NotFound, false, "not found"},
+	{store.ErrExists, Conflict, false, "it already exists"},
 	{store.ErrTooLarge, TooLarge, false, "the write is too large"},
-	{store.ErrEngineClosed, Unavailable, false, "the node is shutting down; ask another node"},
+	{store.ErrEngineClosed, Unavailable, false, "the node is shutting down; try another node"},
 	{context.DeadlineExceeded, Unavailable, false, "the owners of the data did not answer in time; try again later"},
-	{context.Canceled, Canceled, false, "the request was given up"},
+	{context.Canceled, Canceled, false, "the request was canceled"},
 }
 
 // Error is what a client is told of a failed request, in no particular format.
@@ -105,7 +105,7 @@ func NewError(c Class, field, detail string) *Error {
 }
 
 func internalError() *Error {
-	return NewError(Internal, "", "the fault is the node's; its log tells more under the request's id")
+	return NewError(Internal, "", "internal error; search the node's log for the request ID")
 }
 
 // Fail answers the request with an error, in the format of its front.
@@ -153,7 +153,7 @@ func (x *Exchange) fill(detail string) string {
 	}
 	switch n, wrote := x.store.Copies(); {
 	case !wrote:
-		return fmt.Sprintf(detail, "fewer copies than asked for")
+		return fmt.Sprintf(detail, "fewer copies than requested")
 	case n == 1:
 		return fmt.Sprintf(detail, "1 durable copy")
 	default:

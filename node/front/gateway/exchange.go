@@ -116,7 +116,7 @@ func (x *Exchange) resumeSession() error {
 	// A browser joins headers of one name with commas. A token has none.
 	for token := range strings.SplitSeq(strings.Join(x.Request.Header.Values(client.HeaderSession), ","), ",") {
 		if token = strings.TrimSpace(token); token != "" && x.store.Resume(token) != nil {
-			return NewError(BadRequest, client.HeaderSession, "no node issued this session token; send back the one of the latest reply, or none")
+			return NewError(BadRequest, client.HeaderSession, "invalid session token; send the one from the latest response, or none")
 		}
 	}
 	return nil

@@ -28,7 +28,7 @@ const (
 func newDurations() *prometheus.HistogramVec {
 	return prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "grapevine_http_request_duration_seconds",
-		Help:    "Time from a request's header to the end of its handler.",
+		Help:    "Time from reading a request's headers until its handler returns.",
 		Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 	}, []string{"route", "method", "class"})
 }

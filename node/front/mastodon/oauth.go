@@ -66,7 +66,7 @@ func (f *Front) registerApp(c *call) (any, error) {
 
 func (f *Front) verifyApp(c *call) (any, error) {
 	if c.who.App == "" {
-		return nil, social.Errorf(social.Unauthenticated, "the token is that of a log-in, not of an app; get one from POST /oauth/token")
+		return nil, social.Errorf(social.Unauthenticated, "the token is that of a login, not of an app; get one from POST /oauth/token")
 	}
 	app, err := f.OAuth.App(c.ctx, c.who.App)
 	return f.renderApp(app), err

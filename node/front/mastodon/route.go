@@ -180,6 +180,6 @@ func (f *Front) noRoute(w http.ResponseWriter, r *http.Request) {
 		c.Fail(gateway.NewError(gateway.NotFound, "", "Grapevine does not serve this part of Mastodon's API"))
 	default:
 		c.Header().Set("Allow", strings.Join(methods, ", "))
-		c.Fail(gateway.NewError(gateway.WrongMethod, "", "this path takes "+strings.Join(methods, ", ")))
+		c.Fail(gateway.NewError(gateway.WrongMethod, "", "this path allows "+strings.Join(methods, ", ")))
 	}
 }

@@ -33,7 +33,7 @@ func asksPublic(request context.Context) bool { return requested(request, aclHea
 func aclNotOffered(what string) error {
 	return s3err.APIError{
 		Code: "AccessControlListNotSupported", HTTPStatusCode: http.StatusBadRequest,
-		Description: fmt.Sprintf("Grapevine does not offer %s. Use the ACL private or public-read, or a bucket policy.", what),
+		Description: fmt.Sprintf("Grapevine does not support %s. Use the ACL private or public-read, or a bucket policy.", what),
 	}
 }
 

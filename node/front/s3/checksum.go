@@ -124,7 +124,7 @@ func agrees(in any, c social.Checksum) error {
 	switch algorithm, sum := given(in); {
 	case sum == "":
 	case algorithm != c.Algorithm:
-		return invalid("x-amz-checksum-%s cannot be checked: name its algorithm when the upload begins.", strings.ToLower(algorithm))
+		return invalid("x-amz-checksum-%s cannot be verified: specify its algorithm when you create the upload.", strings.ToLower(algorithm))
 	case sum != c.Value && sum != bare:
 		return s3err.GetChecksumBadDigestErr(types.ChecksumAlgorithm(algorithm))
 	}

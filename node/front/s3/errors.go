@@ -52,12 +52,12 @@ func (g *Gateway) answer(err error, bucket, upload string) error {
 	case errors.Is(err, store.ErrTooLarge):
 		return s3err.GetMetadataTooLargeErr(store.MaxWrite+1, store.MaxWrite)
 	case errors.Is(err, store.ErrNoSpace):
-		return s3err.APIError{Code: "InsufficientStorage", Description: "A node is short of disk space. Free some space there, or add a node.", HTTPStatusCode: http.StatusInsufficientStorage}
+		return s3err.APIError{Code: "InsufficientStorage", Description: "A node is low on disk space. Free some space there, or add a node.", HTTPStatusCode: http.StatusInsufficientStorage}
 	case errors.Is(err, store.ErrOverloaded):
 		return s3err.GetAPIError(s3err.ErrSlowDown)
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrUncertain), errors.Is(err, store.ErrDurability),
 		errors.Is(err, objects.ErrUpgrading), errors.Is(err, context.DeadlineExceeded):
-		g.cfg.Log.Info("an S3 request has to be repeated", "error", err)
+		g.cfg.Log.Info("an S3 request failed and should be retried", "error", err)
 		return s3err.APIError{Code: "ServiceUnavailable", Description: "The data cannot be reached now. Please try again.", HTTPStatusCode: http.StatusServiceUnavailable}
 	}
 	g.cfg.Log.Error("an S3 request failed", "bucket", bucket, "error", err)

@@ -49,7 +49,7 @@ var declined = []string{"x-amz-object-lock-legal-hold: off", "x-amz-bucket-objec
 func notOffered(feature, by string) error {
 	return s3err.APIError{
 		Code: "NotImplemented", HTTPStatusCode: fiber.StatusNotImplemented,
-		Description: fmt.Sprintf("Grapevine does not offer %s, which %s asks for. Nothing was changed.", feature, by),
+		Description: fmt.Sprintf("Grapevine does not support %s, requested by %s. Nothing was changed.", feature, by),
 	}
 }
 

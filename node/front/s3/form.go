@@ -72,7 +72,7 @@ func (g *Gateway) readForm(ctx fiber.Ctx) error {
 			continue
 		}
 		if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
-			return invalid("The field %q must be fit for an HTTP header: one line, without control characters.", name)
+			return invalid("The field %q must be a valid HTTP header value: one line, without control characters.", name)
 		}
 		header.Add(name, value)
 	}

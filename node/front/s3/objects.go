@@ -300,7 +300,7 @@ func (g *Gateway) GetObjectAttributes(request context.Context, in *s3.GetObjectA
 	}
 	after, err := strconv.Atoi(cmp.Or(value(in.PartNumberMarker), "0"))
 	if err != nil || after < 0 || in.MaxParts == nil {
-		return out, invalid("x-amz-part-number-marker and x-amz-max-parts must be numbers, from 0 on.")
+		return out, invalid("x-amz-part-number-marker and x-amz-max-parts must be non-negative numbers.")
 	}
 	page := &s3response.ObjectParts{PartNumberMarker: after, MaxParts: int(*in.MaxParts)}
 	for i := after; i < len(o.Parts) && len(page.Parts) < page.MaxParts; i++ {

@@ -63,7 +63,7 @@ func among(names []string, name string) bool {
 func malformedPolicy(what string, offered []string) error {
 	return s3err.APIError{
 		Code: "MalformedPolicy", HTTPStatusCode: http.StatusBadRequest,
-		Description: fmt.Sprintf("Grapevine does not offer %s in policies. Use %s.", what, strings.Join(offered, ", ")),
+		Description: fmt.Sprintf("Grapevine does not support %s in policies. Use %s.", what, strings.Join(offered, ", ")),
 	}
 }
 

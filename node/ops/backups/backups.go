@@ -89,7 +89,7 @@ func New(cfg Config) *Worker {
 func (w *Worker) answer(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(request, &q); err != nil {
-		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

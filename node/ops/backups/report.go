@@ -14,7 +14,7 @@ import (
 func (w *Worker) Problems() []client.HealthProblem {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	what := "the last backup of the cluster is of " + w.last.UTC().Format("2006-01-02 15:04 UTC")
+	what := "the last backup of the cluster is from " + w.last.UTC().Format("2006-01-02 15:04 UTC")
 	switch {
 	case w.idle:
 		return nil
@@ -26,7 +26,7 @@ func (w *Worker) Problems() []client.HealthProblem {
 		return nil
 	}
 	return []client.HealthProblem{{
-		What: what, Do: "see in the log of the node why it failed; it tries again by itself", Severity: client.HealthDegraded,
+		What: what, Do: "check the node's log for the cause; the backup is retried automatically", Severity: client.HealthDegraded,
 	}}
 }
 
@@ -35,13 +35,13 @@ type metrics struct{ w *Worker }
 
 var (
 	lastDesc = prometheus.NewDesc("grapevine_backup_last_success_timestamp_seconds",
-		"When the newest backup that this node knows of began; 0 for none. The highest of all nodes counts.", nil, nil)
+		"When the newest backup known to this node started, or 0. Use the maximum over all nodes.", nil, nil)
 	intervalDesc = prometheus.NewDesc("grapevine_backup_interval_seconds",
 		"Time from one scheduled backup to the next.", nil, nil)
 	sizeDesc = prometheus.NewDesc("grapevine_backup_size_bytes",
-		"Size of the last backup that this node has made since its start; 0 for none.", nil, nil)
+		"Size of the last backup that this node made since it started, or 0.", nil, nil)
 	failuresDesc = prometheus.NewDesc("grapevine_backup_failures_total",
-		"Attempts of this node at a scheduled backup that failed.", nil, nil)
+		"Failed scheduled backups on this node.", nil, nil)
 )
 
 // Describe implements prometheus.Collector.

@@ -12,7 +12,7 @@ import (
 // apart into sides, and otherwise one problem for each pair of nodes.
 
 // mend is the advice for these problems.
-const mend = "check the network between their --p2p and --gossip addresses (TCP, and UDP for gossip), and that --advertise names a host the others reach"
+const mend = "check the network between their --p2p and --gossip addresses (TCP, and UDP for gossip), and that --advertise is a host that the others can reach"
 
 // apart returns findings for nodes that answer here but cannot reach each other.
 func (s Reports) apart() (found []client.Finding) {
@@ -23,7 +23,7 @@ func (s Reports) apart() (found []client.Finding) {
 		}
 		return []client.Finding{{
 			Severity: client.HealthFailing, Do: mend, Follows: s.takenForDown(s.Nodes, s.Nodes),
-			What: "the nodes fall apart into sides that do not reach one another: " + strings.Join(names, " | "),
+			What: "the network is split into groups that cannot reach each other: " + strings.Join(names, " | "),
 		}}
 	}
 	for i, a := range s.Nodes {
@@ -57,11 +57,11 @@ func (s Reports) Apart(a, b string) bool {
 func (s Reports) parted(a, b View) string {
 	switch there, back := s.misses(a, b), s.misses(b, a); {
 	case there && back:
-		return fmt.Sprintf("nodes %s and %s do not reach one another", short(a), short(b))
+		return fmt.Sprintf("nodes %s and %s cannot reach each other", short(a), short(b))
 	case there:
-		return fmt.Sprintf("node %s does not reach node %s, which reaches it", short(a), short(b))
+		return fmt.Sprintf("node %s cannot reach node %s, but the reverse direction works", short(a), short(b))
 	case back:
-		return fmt.Sprintf("node %s does not reach node %s, which reaches it", short(b), short(a))
+		return fmt.Sprintf("node %s cannot reach node %s, but the reverse direction works", short(b), short(a))
 	}
 	return ""
 }
@@ -102,7 +102,7 @@ func (s Reports) takenForDown(by, of []View) (out []string) {
 		for _, p := range v.Health.Problems {
 			for _, o := range of {
 				if what, about := strings.CutPrefix(p.What, downPrefix(short(o))); about && s.misses(v, o) {
-					out = append(out, fmt.Sprintf("node %s takes %s for down: %s", short(v), short(o), what))
+					out = append(out, fmt.Sprintf("node %s considers %s down: %s", short(v), short(o), what))
 				}
 			}
 		}

@@ -30,12 +30,13 @@ func (s Reports) foreigners() (found []client.Finding) {
 		}
 		f := client.Finding{
 			What: fmt.Sprintf("%s %s of another cluster, %s", listed(there), are, cluster),
-			Do:   fmt.Sprintf("to move a node to this cluster, start it with --join %s and an empty --data directory, which leaves its present data behind; to keep it apart, start it without --join and with a secret of its own", s.address()),
+			Do: fmt.Sprintf("to move a node to this cluster, start it with --join %s and an empty --data directory, which discards its current data; to keep "+
+				"it separate, start it without --join and with its own secret", s.address()),
 		}
 		if here < len(there) {
 			f.Severity = client.HealthFailing
-			f.What = fmt.Sprintf("the asked node is in a cluster of its own, %s, and not in that of the others in contact, %s: %s", s.Ring.Cluster, cluster, listed(there))
-			f.Do = fmt.Sprintf("leave the others as they are. Start the asked node with --join %s and an empty --data directory, which leaves behind what it has taken in on its own", cmp.Or(there[0].Member.Gossip, "HOST:PORT"))
+			f.What = fmt.Sprintf("the queried node is in its own cluster, %s, not in the cluster of its peers, %s: %s", s.Ring.Cluster, cluster, listed(there))
+			f.Do = fmt.Sprintf("do not change the other nodes. Start the queried node with --join %s and an empty --data directory, which discards the writes that it accepted on its own", cmp.Or(there[0].Member.Gossip, "HOST:PORT"))
 		}
 		found = append(found, f)
 	}
@@ -70,7 +71,7 @@ func (s Reports) divided() []client.Finding {
 	slices.Sort(parts)
 	return []client.Finding{{
 		What: "nodes disagree on who is in the ring: " + strings.Join(parts, " | "),
-		Do:   "look again in a few seconds; if this stays, fix the network between the two sides",
+		Do:   "check again in a few seconds; if this persists, fix the network between the two sides",
 	}}
 }
 
@@ -101,7 +102,7 @@ func (s Reports) complaints() (found []client.Finding) {
 	}
 	for _, v := range s.Nodes {
 		if Counts(v.Member) && v.Err == nil && v.Health.Status != client.HealthOK && len(v.Health.Problems) == 0 {
-			found = append(found, client.Finding{What: fmt.Sprintf("node %s calls itself %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "look at its log"})
+			found = append(found, client.Finding{What: fmt.Sprintf("node %s reports that it is %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "check its log"})
 		}
 	}
 	return found
@@ -124,14 +125,14 @@ func (s Reports) thin() (found []client.Finding) {
 	if len(none) > 0 {
 		found = append(found, client.Finding{
 			Severity: client.HealthFailing,
-			What:     fmt.Sprintf("no node that answers holds a whole copy of %s: %s", Count(len(none), "partition"), firstFew(none)),
+			What:     fmt.Sprintf("no reachable node has a complete copy of %s: %s", Count(len(none), "partition"), firstFew(none)),
 			Do:       "bring back the nodes that are down; until then that data cannot be read",
 		})
 	}
 	if len(few) > 0 {
 		found = append(found, client.Finding{
-			What: fmt.Sprintf("%s with fewer than %s: %s", Count(len(few), "partition"), Count(want, "whole copy"), firstFew(few)),
-			Do:   "bring back the nodes that are down; nodes that are catching up need only time",
+			What: fmt.Sprintf("%s with fewer than %s: %s", Count(len(few), "partition"), Count(want, "complete copy"), firstFew(few)),
+			Do:   "bring back the nodes that are down; nodes that are catching up only need time",
 		})
 	}
 	return found

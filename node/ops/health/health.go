@@ -98,7 +98,7 @@ func (s Reports) notes() []string {
 	}
 	if mix := s.Mixed(); len(mix) > 0 {
 		notes = append(notes, "version mix: "+strings.Join(mix, "; ")+
-			". What only the later build knows may be refused until all nodes run it: go on with the upgrade, a node at a time.")
+			". New features may be unavailable until all nodes run the newer version: continue the upgrade, one node at a time.")
 	}
 	return notes
 }

@@ -100,13 +100,13 @@ func TestWhatIsNotWellIsFound(t *testing.T) {
 				s.Nodes[i].Health.Status = client.HealthDegraded
 				s.Nodes[i].Health.Problems = []client.HealthProblem{{What: Down(other, "its copies are missing"), Do: "start it"}}
 			}
-		}, []string{"nodes node-a and node-b do not reach one another"}},
+		}, []string{"nodes node-a and node-b cannot reach each other"}},
 		"a link works one way": {func(s *Reports) { s.Nodes[1].Sees[0].Reachable = false },
-			[]string{"node node-b does not reach node node-a, which reaches it"}},
+			[]string{"node node-b cannot reach node node-a, but the reverse direction works"}},
 		"a node is cut off from the others": {func(s *Reports) {
 			s.Nodes[2].Sees[0].Alive, s.Nodes[2].Sees[1].Alive = false, false
 			s.bury(2)
-		}, []string{"the nodes fall apart into sides that do not reach one another: node-a node-b | node-c"}},
+		}, []string{"the network is split into groups that cannot reach each other: node-a node-b | node-c"}},
 		"the ring is seen differently": {func(s *Reports) { s.Nodes[1].Digest = "e" },
 			[]string{"disagree on who is in the ring: node-a node-c | node-b"}},
 		"a node of another cluster is in contact": {func(s *Reports) {
@@ -115,7 +115,7 @@ func TestWhatIsNotWellIsFound(t *testing.T) {
 			v.Whole = []bool{true}
 			s.Nodes = append(s.Nodes, v)
 			s.Nodes[0].Whole[0] = false // a copy in another cluster does not count
-		}, []string{"node-d is in contact, but is a member of another cluster, e", "1 partition with fewer than 3 whole copies: 0"}},
+		}, []string{"node-d is in contact, but is a member of another cluster, e", "1 partition with fewer than 3 complete copies: 0"}},
 		"a node complains": {func(s *Reports) {
 			s.Nodes[1].Health.Status = client.HealthDegraded
 			s.Nodes[1].Health.Problems = []client.HealthProblem{{What: "disk is full", Do: "free some"}}
@@ -123,12 +123,12 @@ func TestWhatIsNotWellIsFound(t *testing.T) {
 		"a node is unwell and does not say why": {func(s *Reports) { s.Nodes[1].Health.Status = client.HealthFailing },
 			[]string{"node-b calls itself failing"}},
 		"an owner is catching up": {func(s *Reports) { s.Nodes[0].Whole[1] = false },
-			[]string{"1 partition with fewer than 3 whole copies: 1"}},
+			[]string{"1 partition with fewer than 3 complete copies: 1"}},
 		"nobody has a partition": {func(s *Reports) {
 			for i := range s.Nodes {
 				s.Nodes[i].Whole[1] = false
 			}
-		}, []string{"no node that answers holds a whole copy of 1 partition: 1"}},
+		}, []string{"no reachable node has a complete copy of 1 partition: 1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -158,12 +158,12 @@ func TestADeadNodeIsOneProblemWithItsConsequencesUnderIt(t *testing.T) {
 	s.Nodes[0].Whole[1] = false // lacks another copy, for another reason
 	r := Of(s)
 	if len(r.Problems) != 2 || !strings.Contains(r.Problems[0].What, "node-c is down or cut off") ||
-		!strings.Contains(r.Problems[1].What, "1 partition with fewer than 3 whole copies: 1") {
+		!strings.Contains(r.Problems[1].What, "1 partition with fewer than 3 complete copies: 1") {
 		t.Fatalf("found %+v", r.Problems)
 	}
 	want := []string{
 		"its copies are missing (seen by node-a, node-b)",
-		"3 partitions lack its copy and have fewer than 3 whole copies: 0, 1, 2",
+		"3 partitions lack its copy and have fewer than 3 complete copies: 0, 1, 2",
 	}
 	if !slices.Equal(r.Problems[0].Follows, want) {
 		t.Errorf("what follows: %q", r.Problems[0].Follows)
@@ -180,8 +180,8 @@ func TestANodeThatReachesFewOthersSuspectsItself(t *testing.T) {
 	}
 	s.silence(2)
 	r := Of(s)
-	if len(r.Problems) != 1 || !strings.HasPrefix(r.Problems[0].What, "node node-a, which was asked, reaches only 1 of 3 nodes") ||
-		r.Problems[0].Follows[0] != "it does not reach nodes node-b, node-c" {
+	if len(r.Problems) != 1 || !strings.HasPrefix(r.Problems[0].What, "the queried node, node-a, reaches only 1 of 3 nodes") ||
+		r.Problems[0].Follows[0] != "it cannot reach nodes node-b, node-c" {
 		t.Errorf("without the others: %+v", r.Problems)
 	}
 }
@@ -189,8 +189,8 @@ func TestANodeThatReachesFewOthersSuspectsItself(t *testing.T) {
 func TestOfTwoNodesNobodyKnowsWhichIsCutOff(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]string{
-		2: "nodes node-a and node-b do not reach one another: one of them is down or cut off, and of two nodes nobody can know which",
-		4: "node node-a, which was asked, reaches only half of the 4 nodes: nobody can know from here which half is down or cut off",
+		2: "nodes node-a and node-b cannot reach each other: one of them is down or cut off, and with only two nodes it is impossible to tell which",
+		4: "the queried node, node-a, reaches only half of the 4 nodes: it cannot tell which half is down or cut off",
 	} {
 		s := cluster(n)
 		s.Nodes[0].Member.Self = true
@@ -207,8 +207,8 @@ func TestOfTwoNodesNobodyKnowsWhichIsCutOff(t *testing.T) {
 func TestASplitIsOneProblemOnBothSides(t *testing.T) {
 	t.Parallel()
 	for want, split := range map[string]struct{ asked, far []int }{
-		"nodes node-d, node-e are down or cut off":                       {[]int{0, 1, 2}, []int{3, 4}},
-		"node node-d, which was asked, reaches only 2 of 5 nodes: it is": {[]int{3, 4}, []int{0, 1, 2}},
+		"nodes node-d, node-e are down or cut off":                   {[]int{0, 1, 2}, []int{3, 4}},
+		"the queried node, node-d, reaches only 2 of 5 nodes: it is": {[]int{3, 4}, []int{0, 1, 2}},
 	} {
 		s := cluster(5)
 		s.Nodes[split.asked[0]].Member.Self = true
@@ -242,8 +242,8 @@ func TestOfTwoClustersTheSmallerIsToGiveWay(t *testing.T) {
 	}
 	s.Nodes[0].Sees = nil
 	r := Of(s)
-	if len(r.Problems) != 1 || r.Problems[0].Severity != client.HealthFailing || !strings.HasPrefix(r.Problems[0].What, "the asked node is in a cluster of its own, c") ||
-		!strings.Contains(r.Problems[0].Do, "leave the others as they are. Start the asked node with --join node-b:7402 and an empty --data") {
+	if len(r.Problems) != 1 || r.Problems[0].Severity != client.HealthFailing || !strings.HasPrefix(r.Problems[0].What, "the queried node is in its own cluster, c") ||
+		!strings.Contains(r.Problems[0].Do, "do not change the other nodes. Start the queried node with --join node-b:7402 and an empty --data") {
 		t.Errorf("asked the one: %+v", r.Problems)
 	}
 	s.Nodes[0].Member.Self = false
@@ -316,7 +316,7 @@ func TestTheNextNodeIsSafeToRestartWhenEveryNodeSaysSo(t *testing.T) {
 			s.silence(2)
 			s.Nodes[0].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-c is down"}}
 		},
-		"node node-a does not reach node node-c": func(s *Reports) { // node-c answers here
+		"node node-a cannot reach node node-c": func(s *Reports) { // node-c answers here
 			s.Nodes[0].Sees[1].Alive = false
 			s.Nodes[0].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-c is down"}}
 		},
@@ -326,7 +326,7 @@ func TestTheNextNodeIsSafeToRestartWhenEveryNodeSaysSo(t *testing.T) {
 		"node node-d is a member of another cluster": func(s *Reports) {
 			s.Nodes = append(s.Nodes, View{Member: client.Member{ID: "node-d", Alive: true}, Cluster: "e"})
 		},
-		"the asked node has not reached its cluster": func(s *Reports) {
+		"the queried node has not reached its cluster": func(s *Reports) {
 			*s = Reports{Nodes: []View{{Member: client.Member{ID: "node-a", Alive: true}, Health: client.Health{Status: client.HealthDegraded}}}}
 		},
 		"node node-c does not answer": func(s *Reports) { s.Nodes[2] = View{Member: s.Nodes[2].Member, Err: errors.New("refused")} },
@@ -363,22 +363,22 @@ func TestANodeOfAnEarlierVersionIsNotTakenToLackWhatItDoesNotTell(t *testing.T) 
 func TestWhatIsUnderWayIsShown(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*client.Health){
-		"node node-b is leaving: the others copy 7 partitions that it owns": func(h *client.Health) {
+		"node node-b is leaving: the other nodes are copying its 7 partitions": func(h *client.Health) {
 			h.RingState, h.Partitions.Owned = "leaving", 7
 		},
-		"node node-b takes over 5 partitions: it has 2": func(h *client.Health) {
+		"node node-b is taking over 5 partitions: it has 2": func(h *client.Health) {
 			h.Partitions.Coming, h.Partitions.ComingCaughtUp = 5, 2
 		},
 		"node node-b copies 2 partitions from node-a, node-c, 3.0 KiB so far": func(h *client.Health) {
 			h.Transfers = []client.Transfer{{From: "node-c", Bytes: 1024}, {From: "node-a", Bytes: 2048}}
 		},
-		"node node-b keeps 1 partition (1.5 MiB) that moved away, until the owners have proved theirs": func(h *client.Health) {
+		"node node-b keeps 1 partition (1.5 MiB) that moved to other nodes, until the new owners confirm their copies": func(h *client.Health) {
 			h.Kept.Moved, h.Kept.MovedBytes = 1, 3<<19
 		},
-		"node node-b keeps writes (10 B) for the owners of 2 partitions, whom it could not reach": func(h *client.Health) {
+		"node node-b holds hints (10 B) for the unreachable owners of 2 partitions": func(h *client.Health) {
 			h.Kept.Hints, h.Kept.HintBytes = 2, 10
 		},
-		"9 log entries and 4 delete markers are kept for node-c, which must return or be forgotten": func(h *client.Health) {
+		"9 log entries and 4 tombstones are kept for node-c, which must return or be forgotten": func(h *client.Health) {
 			h.Stability = client.Stability{LogEntries: 9, Marks: 4, WaitsFor: []client.WaitsFor{{Node: "node-a", Alive: true}, {Node: "node-c"}}}
 		},
 	} {

@@ -22,10 +22,10 @@ func (v View) underWay() (out []string) {
 	name, h := short(v), v.Health
 	say := func(format string, args ...any) { out = append(out, "node "+name+" "+fmt.Sprintf(format, args...)) }
 	if h.RingState == "leaving" {
-		say("is leaving: the others copy %s that it owns", Count(h.Partitions.Owned, "partition"))
+		say("is leaving: the other nodes are copying its %s", Count(h.Partitions.Owned, "partition"))
 	}
 	if h.Partitions.Coming > 0 {
-		say("takes over %s: it has %d", Count(h.Partitions.Coming, "partition"), h.Partitions.ComingCaughtUp)
+		say("is taking over %s: it has %d", Count(h.Partitions.Coming, "partition"), h.Partitions.ComingCaughtUp)
 	}
 	if n := len(h.Transfers); n > 0 {
 		var bytes int64
@@ -41,10 +41,10 @@ func (v View) underWay() (out []string) {
 		say("copies %s from %s%s", Count(n, "partition"), strings.Join(slices.Sorted(maps.Keys(from)), ", "), amount)
 	}
 	if n := h.Kept.Moved; n > 0 {
-		say("keeps %s (%s) that moved away, until the owners have proved theirs", Count(n, "partition"), Size(h.Kept.MovedBytes))
+		say("keeps %s (%s) that moved to other nodes, until the new owners confirm their copies", Count(n, "partition"), Size(h.Kept.MovedBytes))
 	}
 	if n := h.Kept.Hints; n > 0 {
-		say("keeps writes (%s) for the owners of %s, whom it could not reach", Size(h.Kept.HintBytes), Count(n, "partition"))
+		say("holds hints (%s) for the unreachable owners of %s", Size(h.Kept.HintBytes), Count(n, "partition"))
 	}
 	return out
 }
@@ -67,14 +67,14 @@ func (s Reports) unstable() (out []string) {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s and %s are kept for %s, which must return or be forgotten",
-		Count(int(log), "log entry"), Count(int(marks), "delete marker"), strings.Join(slices.Sorted(maps.Keys(dead)), ", "))}
+		Count(int(log), "log entry"), Count(int(marks), "tombstone"), strings.Join(slices.Sorted(maps.Keys(dead)), ", "))}
 }
 
 // unspared returns the reasons why no node may be restarted now; none if one may.
 func (s Reports) unspared() []string {
 	why := map[string]bool{}
 	if s.Ring.Partitions == 0 {
-		why["the asked node has not reached its cluster"] = true
+		why["the queried node has not reached its cluster"] = true
 	}
 	for _, v := range s.Nodes {
 		name := short(v)
@@ -102,7 +102,7 @@ func (s Reports) unspared() []string {
 func (s Reports) missed(by View, reason string) string {
 	for _, v := range s.Nodes {
 		if reason == "node "+short(v)+" is down" && s.misses(by, v) {
-			return "node " + short(by) + " does not reach node " + short(v)
+			return "node " + short(by) + " cannot reach node " + short(v)
 		}
 	}
 	return reason

@@ -33,17 +33,18 @@ func (s Reports) silent() []client.Finding {
 	switch {
 	case members == 2:
 		other := short(silent[0])
-		f.What = fmt.Sprintf("nodes %s and %s do not reach one another: one of them is down or cut off, and of two nodes nobody can know which", short(*asked), other)
-		f.Do = fmt.Sprintf("look on the machine of %s whether it runs: start it if not, or else fix the network between the two. Each goes on taking writes, and they are merged afterwards. With a third node, the two that reach one another would know", other)
+		f.What = fmt.Sprintf("nodes %s and %s cannot reach each other: one of them is down or cut off, and with only two nodes it is impossible to tell which", short(*asked), other)
+		f.Do = fmt.Sprintf("check whether %s is running: start it if not, or else fix the network between the two. Both keep accepting writes, which are "+
+			"merged afterwards. A third node would show which one has failed", other)
 	case 2*reached == members:
-		f.What = fmt.Sprintf("node %s, which was asked, reaches only half of the %d nodes: nobody can know from here which half is down or cut off", short(*asked), members)
-		f.Do = "check the network between the halves, and ask a node of the other half what it sees; if they are down indeed, start them"
+		f.What = fmt.Sprintf("the queried node, %s, reaches only half of the %d nodes: it cannot tell which half is down or cut off", short(*asked), members)
+		f.Do = "check the network between the two halves, and query a node in the other half; if those nodes are down, start them"
 	default:
-		f.What = fmt.Sprintf("node %s, which was asked, reaches only %d of %d nodes: it is more likely cut off than all the others are down", short(*asked), reached, members)
-		f.Do = "check the network of its machine, and ask another node what it sees; if the others are down indeed, start them"
+		f.What = fmt.Sprintf("the queried node, %s, reaches only %d of %d nodes: it is probably cut off itself", short(*asked), reached, members)
+		f.Do = "check its network, and query another node; if the others are really down, start them"
 	}
 	if members > 2 {
-		f.Follows = append([]string{"it does not reach " + listed(silent)}, f.Follows...)
+		f.Follows = append([]string{"it cannot reach " + listed(silent)}, f.Follows...)
 	}
 	f.Do += s.moved(silent)
 	return []client.Finding{f}
@@ -55,7 +56,7 @@ func (s Reports) moved(silent []View) string {
 	if !slices.ContainsFunc(silent, func(v View) bool { return v.Member.Gossip == "" }) || s.address() == "HOST:PORT" {
 		return ""
 	}
-	return fmt.Sprintf(". Those that run at other addresses than before find the cluster with --join %s", s.address())
+	return fmt.Sprintf(". Nodes whose addresses have changed can find the cluster with --join %s", s.address())
 }
 
 // silentNodes returns the members that do not answer.
@@ -79,7 +80,7 @@ func (s Reports) silentOnes(silent []View) (found []client.Finding) {
 		}
 		found = append(found, client.Finding{
 			What:    fmt.Sprintf("node %s is alive, but %v", short(v), v.Err),
-			Do:      "look at its log, and at the network from here to it",
+			Do:      "check its log, and the network path to it",
 			Follows: s.follows([]View{v}),
 		})
 	}
@@ -89,10 +90,12 @@ func (s Reports) silentOnes(silent []View) (found []client.Finding) {
 	f := client.Finding{Follows: s.follows(down)}
 	if len(down) == 1 {
 		f.What = listed(down) + " is down or cut off"
-		f.Do = fmt.Sprintf("start it again with the same --data and secret or, if it is running, fix the network to it; it then catches up by itself. If it will never return, run `grapevine forget %s --secret-file FILE`", short(down[0]))
+		f.Do = fmt.Sprintf("start it again with the same --data and secret or, if it is running, fix the network to it; it then catches up automatically. If "+
+			"it will never return, run `grapevine forget %s --secret-file FILE`", short(down[0]))
 	} else {
 		f.What = listed(down) + " are down or cut off"
-		f.Do = "start them again with the same --data and secret or, if they are running, fix the network to them; they then catch up by themselves. If one will never return, run `grapevine forget NODE --secret-file FILE`"
+		f.Do = "start them again with the same --data and secret or, if they are running, fix the network to them; they then catch up automatically. If one " +
+			"will never return, run `grapevine forget NODE --secret-file FILE`"
 	}
 	f.Do += s.moved(down)
 	if s.lost(down) != "" {
@@ -138,12 +141,12 @@ func (s Reports) explained(by View, p client.HealthProblem) bool {
 }
 
 // HoldsUp is the reason in Down why a node cannot leave the ring.
-const HoldsUp = "the node that leaves waits for it to take over a share"
+const HoldsUp = "a leaving node is waiting to hand data over to it"
 
 // Unserved returns the text of the health problem that a node reports if it reaches no
 // owner of some partitions.
 func Unserved(partitions int) string {
-	return fmt.Sprintf("%s%s can be reached: this node keeps new writes for them", unservedPrefix, Count(partitions, "partition"))
+	return fmt.Sprintf("%s%s can be reached: this node stores new writes as hints", unservedPrefix, Count(partitions, "partition"))
 }
 
 const unservedPrefix = "no owner of "
@@ -198,7 +201,7 @@ func (s Reports) lackedWithout(silent []View) []string {
 	if len(silent) > 1 {
 		whose = "their copies"
 	}
-	return []string{fmt.Sprintf("%s lack %s and have fewer than %s: %s", Count(len(few), "partition"), whose, Count(want, "whole copy"), firstFew(few))}
+	return []string{fmt.Sprintf("%s lack %s and have fewer than %s: %s", Count(len(few), "partition"), whose, Count(want, "complete copy"), firstFew(few))}
 }
 
 // lost returns a note on the partitions of which only silent nodes have whole copies, or

@@ -54,7 +54,7 @@ func (e *events) compare(now time.Time, was, is client.Member, known bool) {
 	case known && inRing(is) && was.Alive && !is.Alive:
 		e.add(now, client.EventDown, is.ID, "%s stopped answering", name)
 	case known && inRing(is) && !was.Alive && is.Alive:
-		e.add(now, client.EventUp, is.ID, "%s answers again", name)
+		e.add(now, client.EventUp, is.ID, "%s is answering again", name)
 	}
 }
 
@@ -72,7 +72,7 @@ func (e *events) count(now time.Time, members []client.Member) {
 	cut := alive < all && 2*alive <= all
 	switch {
 	case cut && !e.cut && 2*alive == all:
-		e.add(now, client.EventSplit, e.node, "this node reaches only %d of %d nodes: nobody can know from here which half is cut off", alive, all)
+		e.add(now, client.EventSplit, e.node, "this node reaches only %d of %d nodes: it cannot tell which half is cut off", alive, all)
 	case cut && !e.cut:
 		e.add(now, client.EventSplit, e.node, "this node reaches only %d of %d nodes: it may be cut off itself", alive, all)
 	case e.cut && !cut:

@@ -56,6 +56,6 @@ func (h *History) save() {
 		}
 	}
 	if err != nil {
-		h.cfg.Log.Warn("what this node remembers of its past cannot be saved", "error", err)
+		h.cfg.Log.Warn("could not save the node's history", "error", err)
 	}
 }

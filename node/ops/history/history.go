@@ -48,7 +48,7 @@ type History struct {
 func New(cfg Config) *History {
 	h := &History{cfg: cfg, tracks: newTracks(), events: events{node: cfg.Node}}
 	if err := h.load(); err != nil {
-		cfg.Log.Warn("what this node remembered of its past cannot be read; it begins anew", "file", cfg.File, "error", err)
+		cfg.Log.Warn("could not read the node's history; starting a new one", "file", cfg.File, "error", err)
 	}
 	return h
 }
@@ -91,7 +91,7 @@ func (h *History) Run(ctx context.Context) {
 func (h *History) measure(ctx context.Context) {
 	load, err := h.cfg.Load(ctx)
 	if err != nil {
-		h.cfg.Log.Warn("the load cannot be remembered", "error", err)
+		h.cfg.Log.Warn("could not record the load", "error", err)
 		return
 	}
 	now := h.cfg.Now()

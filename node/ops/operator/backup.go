@@ -98,7 +98,7 @@ func (c *contents) add(ctx context.Context, out *archive.PartitionWriter, piece 
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("the content of files: %w", err)
+		return fmt.Errorf("file contents: %w", err)
 	}
 	return out.AddContent(data)
 }
@@ -111,7 +111,7 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 		rows, err = archive.Rows(block)
 	}
 	if err != nil {
-		return client.Restored{}, social.InvalidField("body", "%v; send the block as the file has it", err)
+		return client.Restored{}, social.InvalidField("body", "%v; send the block exactly as it is in the file", err)
 	}
 	if !resume {
 		if err := b.empty(ctx); err != nil {
@@ -173,7 +173,7 @@ func (b Backups) empty(ctx context.Context) error {
 	case err != nil && !errors.Is(err, store.ErrNotFound):
 		return err
 	case len(users) > 0:
-		return &social.Error{Kind: social.Conflict, Detail: "the cluster has users already; restore into an empty cluster, or set resume (grapevine restore --force) to go on with a restore that broke off"}
+		return &social.Error{Kind: social.Conflict, Detail: "the cluster already has users; restore into an empty cluster, or set resume (grapevine restore --force) to continue an interrupted restore"}
 	case coverage.Answered < coverage.Asked:
 		return fmt.Errorf("looking for users in all partitions: %w", store.ErrUnavailable)
 	}

@@ -75,7 +75,7 @@ func (s *Service) explain(ctx context.Context, viewer *social.Identity, id strin
 
 // badID returns the error for an id that cannot be explained.
 func badID(id string) error {
-	return social.InvalidField("id", "%q is neither the id of a user or a post nor an @name; put a colon between a post and its reader, or a follower and whom it follows", id)
+	return social.InvalidField("id", "%q is not a user ID, post ID or @name; for a pair, use POST:READER or FOLLOWER:FOLLOWEE", id)
 }
 
 // look fetches rows from all nodes that may hold them, and merges them. The rows may be
@@ -211,7 +211,7 @@ func (e *explanation) ref(text string) (string, error) {
 	}
 	user, err := e.name(text)
 	if err == nil && user == "" {
-		missing := social.Errorf(social.NotFound, "no node that answers knows an account named %s; explain the name alone to see why", text)
+		missing := social.Errorf(social.NotFound, "no reachable node knows an account named %s; explain the name by itself to see why", text)
 		missing.Field = "id"
 		return "", missing
 	}
@@ -237,7 +237,7 @@ func (e *explanation) pair(first, second string) error {
 	}
 	e.out.Kind = kindHome
 	if e.viewer != nil && e.viewer.User != b {
-		e.out.Verdict = append(e.out.Verdict, "what is in a home timeline is shown to its reader and to operators alone")
+		e.out.Verdict = append(e.out.Verdict, "only the reader and operators can inspect a home timeline")
 		return nil
 	}
 	p, err := schema.DecodePost(a, post.row)
@@ -259,7 +259,7 @@ func (e *explanation) home(reader string, p social.Post) {
 	const (
 		shown  = "the home timeline shows it, unless one of the two blocks the other or the reader mutes the author: "
 		absent = "the home timeline does not show it: "
-		many   = "the author has so many followers that posts are not written to each home, but merged in whenever one is read"
+		many   = "the author has too many followers for fan-out, so the posts are merged in when a timeline is read"
 	)
 	var verdict string
 	switch {
@@ -270,13 +270,14 @@ func (e *explanation) home(reader string, p social.Post) {
 	case p.Visibility != social.Direct && !follows:
 		verdict = absent + "the reader does not follow the author"
 	case written:
-		verdict = shown + "it was written to the home"
+		verdict = shown + "it was written to the timeline"
 	case merged:
 		verdict = shown + many
 	case highFollower:
-		verdict = absent + many + ", and this home does not merge the author yet: the leader of its partition sees to that, within seconds while it runs"
+		verdict = absent + many + ", and this timeline does not merge the author yet; the partition's leader normally fixes that within seconds"
 	default:
-		verdict = absent + "it was not written to the home. That takes seconds at most while the leader of the author's partition runs; of the posts made before the follow, only the newest are written"
+		verdict = absent + "it was not written to the timeline. That takes a few seconds at most while the leader of the author's partition is running; of " +
+			"the posts from before the follow, only the newest are added"
 	}
 	e.out.Verdict = append(e.out.Verdict, verdict)
 }
@@ -336,11 +337,11 @@ func (e *explanation) judge() {
 		name := familyName(m.key.Family)
 		switch {
 		case m.row.Exists():
-			say("%s: it is there", name)
+			say("%s: it exists", name)
 		case m.touched():
-			say("%s: it was removed, or what it is written to has not come", name)
+			say("%s: it was removed, or its parent row has not arrived", name)
 		case e.mattersWhenMissing(m.key.Family):
-			say("%s: no node that answers has anything of it: it never was, was deleted everywhere, or is only on a node that does not answer", name)
+			say("%s: no reachable node has it: it never existed, was deleted everywhere, or is only on an unreachable node", name)
 		}
 		e.judgeCopies(m, name, say)
 	}
@@ -378,9 +379,9 @@ func (e *explanation) judgeCopies(m mergedRow, name string, say func(string, ...
 	if len(behind) == 0 {
 		return
 	}
-	say("%s: not yet as it will be on %s: reads served there show an older state; owners compare within seconds, while they reach one another", name, strings.Join(behind, ", "))
+	say("%s: not yet up to date on %s: reads served there show an older state; owners that can reach each other sync within seconds", name, strings.Join(behind, ", "))
 	if kept {
-		say("%s: no owner has it: another node keeps it until an owner can be reached, and readers do not see it before", name)
+		say("%s: no owner has it: another node holds it as a hint, and readers will not see it until an owner is reachable", name)
 	}
 }
 
@@ -391,17 +392,17 @@ func (e *explanation) judgePlace(place client.ExplainedPlace, say func(string, .
 		short := p2p.NodeID(h.Node).Short()
 		switch {
 		case !h.Answers:
-			say("partition %d: %s node %s does not answer: %s", place.Partition, h.Role, short, cmp.Or(h.Error, "no reason is known"))
+			say("partition %d: %s node %s does not answer: %s", place.Partition, h.Role, short, cmp.Or(h.Error, "unknown reason"))
 		case h.Role == roleOwner && !h.CaughtUp:
-			say("partition %d: node %s is catching up and passes reads on to the other owners", place.Partition, short)
+			say("partition %d: node %s is catching up and forwards reads to the other owners", place.Partition, short)
 		case h.Role == roleOther:
-			say("partition %d: node %s is no owner but has %d writes of it: as hints, or until the owners have proved theirs", place.Partition, short, h.Writes)
+			say("partition %d: node %s is not an owner but holds %d of its writes, as hints or until the owners confirm their copies", place.Partition, short, h.Writes)
 		}
 		if h.Answers && h.Role == roleOwner {
 			answering++
 		}
 	}
 	if answering == 0 {
-		say("partition %d: no owner answers, so that it cannot be read: start the owners or fix the network to them", place.Partition)
+		say("partition %d: no owner answers, so it cannot be read: start the owners or fix the network to them", place.Partition)
 	}
 }

@@ -175,12 +175,12 @@ func (g *Gatherer) take(_ context.Context, from p2p.NodeID, request []byte) ([]b
 	return nil, err
 }
 
-var errNoDelivery = &p2p.RemoteError{Code: "unawaited", Message: "this node does not wait for the partition any more"}
+var errNoDelivery = &p2p.RemoteError{Code: "unawaited", Message: "this node is no longer waiting for the partition"}
 
 // give sends a partition to the node that asks for it.
 func (g *Gatherer) give(ctx context.Context, to p2p.NodeID, request []byte) ([]byte, error) {
 	if len(request) != 10 && len(request) != 11 {
-		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is of another version"}
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	pieces := bufio.NewWriterSize(pieceWriter(func(piece []byte) error {
 		ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
@@ -193,7 +193,7 @@ func (g *Gatherer) give(ctx context.Context, to p2p.NodeID, request []byte) ([]b
 		err = pieces.Flush()
 	}
 	if err != nil && !errors.As(err, new(*p2p.RemoteError)) {
-		err = &p2p.RemoteError{Code: "ungiven", Message: fmt.Sprintf("the partition cannot be given: %v", err)}
+		err = &p2p.RemoteError{Code: "ungiven", Message: fmt.Sprintf("the partition cannot be sent: %v", err)}
 	}
 	return nil, err
 }

@@ -156,7 +156,7 @@ func (a absence) problem() client.HealthProblem {
 		why = append(why, health.HoldsUp)
 	}
 	if a.awaited {
-		why = append(why, "the log of writes and the delete markers wait for it")
+		why = append(why, "log entries and tombstones are being kept for it")
 	}
 	short := a.node.Short()
 	return client.HealthProblem{
@@ -179,8 +179,8 @@ func (s *Service) judge(h *client.Health, down []absence, unserved int) {
 	}
 	if s.cfg.Edge && h.RingState != "" {
 		worse(client.HealthDegraded, client.HealthProblem{
-			What: "this node was told to be an edge node, but it is a member of the ring and holds data",
-			Do:   "have it leave with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
+			What: "this node was started with --edge, but it is a member of the ring and holds data",
+			Do:   "remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
 		})
 	}
 	if behind := h.Partitions.Owned - h.Partitions.CaughtUp; behind > 0 {
@@ -195,12 +195,12 @@ func (s *Service) judge(h *client.Health, down []absence, unserved int) {
 	if unserved > 0 {
 		worse(client.HealthDegraded, client.HealthProblem{
 			What: health.Unserved(unserved),
-			Do:   "start the owners or fix the network to them; they then receive the writes by themselves",
+			Do:   "start the owners or fix the network to them; they then receive the writes automatically",
 		})
 	}
 	if s.alone() && !s.unjoined() {
 		worse(client.HealthDegraded, client.HealthProblem{
-			What: "this node is alone in its cluster, although --join names others",
+			What: "this node is alone in its cluster, although --join lists other nodes",
 			Do:   "all others have left or were forgotten: start more nodes with --join and this one's address; to run it alone, start it without --join",
 		})
 	}
@@ -208,7 +208,7 @@ func (s *Service) judge(h *client.Health, down []absence, unserved int) {
 		worse(p.Severity, p)
 	}
 	if h.Engine.ReadOnly {
-		worse(client.HealthFailing, client.HealthProblem{What: "the disk is nearly full: this node takes no writes", Do: "free space in the file system of --data"})
+		worse(client.HealthFailing, client.HealthProblem{What: "the disk is nearly full: this node is rejecting writes", Do: "free space in the file system of --data"})
 	}
 }
 
@@ -231,13 +231,13 @@ func (s *Service) unjoined() bool {
 // wayIn returns what to do about a node that is not ready.
 func (s *Service) wayIn() string {
 	if !s.unjoined() {
-		return "wait; if this stays, check that the nodes of --join are running and can be reached"
+		return "wait; if this persists, check that the --join nodes are running and reachable"
 	}
-	other := "HOST:PORT of a node of the cluster that is meant"
+	other := "HOST:PORT of a node in the intended cluster"
 	for _, m := range s.cfg.Members.Members() {
 		if m.Alive && m.ID != s.self() {
 			other = m.Addrs.Gossip
 		}
 	}
-	return fmt.Sprintf("start it with an empty --data and --join %s, which leaves behind what it has taken in since; to keep its cluster, start it without --join", other)
+	return fmt.Sprintf("start it with an empty --data and --join %s, which discards the writes that it has accepted since; to keep its cluster, start it without --join", other)
 }

@@ -55,7 +55,7 @@ type heldReply struct {
 func (s *Service) answerHeld(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 	var in heldRequest
 	if err := anyStrings.Unmarshal(request, &in); err != nil || len(in.Keys) > maxHeld {
-		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	keys := make([]store.Key, len(in.Keys))
 	for n, k := range in.Keys {
@@ -159,7 +159,7 @@ func (s *Service) askHeld(ctx context.Context, h *held, request heldRequest) err
 		return errors.New("its answer cannot be read: it runs another version")
 	}
 	if h.seen, _, err = causal.ConsumeVector(reply.Seen); err != nil {
-		return fmt.Errorf("which writes it has seen: %w", err)
+		return fmt.Errorf("reading its version vector: %w", err)
 	}
 	for _, b := range reply.Rows {
 		row, _, err := crdt.ConsumeRow(b)

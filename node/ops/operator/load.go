@@ -51,7 +51,7 @@ func (s *Service) measured() (figures, error) {
 	gathered, err := s.cfg.Metrics.Gather()
 	usage, unread := s.cfg.Usage.Gather()
 	if err := errors.Join(err, unread); err != nil {
-		return nil, fmt.Errorf("gathering the figures of the node: %w", err)
+		return nil, fmt.Errorf("gathering node metrics: %w", err)
 	}
 	f := figures{}
 	for _, family := range append(gathered, usage...) {

@@ -22,9 +22,10 @@ var (
 	ringDesc = prometheus.NewDesc("grapevine_ring_members",
 		"Members of the ring, without those that have left or were forgotten, by whether they are alive.", []string{"alive"}, nil)
 	partitionsDesc = prometheus.NewDesc("grapevine_partitions",
-		"Partitions of this node: owned, and of those caught_up, under_replicated (an owner is down) and held_back (the log waits for a member's word); coming, which it is to own; hinted, kept for owners out of reach; moved, kept until others have proved their copies.", []string{"state"}, nil)
+		"Partitions of this node, by state: owned, and of those caught_up, under_replicated (an owner is down) and held_back (log cleanup is waiting for a "+
+			"member); coming (about to be owned); hinted (held for unreachable owners); moved (kept until the new owners confirm).", []string{"state"}, nil)
 	transfersDesc = prometheus.NewDesc("grapevine_transfers_running",
-		"Copies of partitions on their way to this node.", nil, nil)
+		"Partitions being transferred to this node.", nil, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -91,7 +92,7 @@ func (m nodeMetrics) present() (alive, down int) {
 type loadMetrics struct{ *Service }
 
 var headRoomDesc = prometheus.NewDesc("grapevine_head_room_ratio",
-	"Share of what the node can do that is left: of its processors (cpu), of the requests admitted at once (requests), of the space for data (disk).", []string{"resource"}, nil)
+	"Remaining share of the node's capacity, by resource: cpu, requests (concurrency) and disk.", []string{"resource"}, nil)
 
 // Describe implements prometheus.Collector.
 func (loadMetrics) Describe(out chan<- *prometheus.Desc) { out <- headRoomDesc }

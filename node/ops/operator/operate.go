@@ -15,15 +15,15 @@ import (
 // Leave implements httpapi.Cluster.
 func (s *Service) Leave(context.Context) (client.Departure, error) {
 	if s.isEdge() {
-		return client.Departure{}, social.Errorf(social.Conflict, "an edge node holds nothing that others need, and does not have to leave: stop it")
+		return client.Departure{}, social.Errorf(social.Conflict, "an edge node stores no data and does not need to leave; just stop it")
 	}
 	switch err := s.cfg.Store.Leave(); {
 	case errors.Is(err, replica.ErrLastMember):
-		return client.Departure{}, social.Errorf(social.Conflict, "no other node is active in the ring that could hold the data: start one with --join, or stop this one as it is")
+		return client.Departure{}, social.Errorf(social.Conflict, "no other active node could take over the data; start one with --join, or just stop this one")
 	case err != nil:
 		return client.Departure{}, err
 	}
-	s.cfg.Log.Info("leaving the ring on the operator's word")
+	s.cfg.Log.Info("leaving the ring at the operator's request")
 	return s.departure(s.self()), nil
 }
 
@@ -39,13 +39,13 @@ func (s *Service) Forget(ctx context.Context, name string) (client.Departure, er
 	}
 	switch err := s.cfg.Store.Forget(m.Node); {
 	case errors.Is(err, replica.ErrAlive):
-		return client.Departure{}, social.Errorf(social.Conflict, "node %s is alive: have it leave with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, or stop it first", m.Node.Short())
+		return client.Departure{}, social.Errorf(social.Conflict, "node %s is alive: remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, or stop it first", m.Node.Short())
 	case errors.Is(err, replica.ErrUnknownMember):
 		return client.Departure{}, unknownMember("node", name)
 	case err != nil:
 		return client.Departure{}, err
 	}
-	s.cfg.Log.Warn("a node was forgotten on the operator's word", "node", m.Node)
+	s.cfg.Log.Warn("a node was forgotten at the operator's request", "node", m.Node)
 	return s.departure(m.Node), nil
 }
 
@@ -87,7 +87,7 @@ func resolve(view *ring.View, members []client.Member, field, name string) (ring
 	case 1:
 		return found[0], nil
 	}
-	return ring.Member{}, social.InvalidField(field, "several members have the short id %q: give the whole id", name)
+	return ring.Member{}, social.InvalidField(field, "several members have the short ID %q; use the full ID", name)
 }
 
 func unknownMember(field, name string) error {

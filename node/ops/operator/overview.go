@@ -178,7 +178,7 @@ func (s *Service) reportOf(ctx context.Context, m client.Member, wish byte) repo
 			err = json.Unmarshal(reply, &r)
 		}
 		if err != nil {
-			err = fmt.Errorf("it does not answer over the streams that data goes over: %w", err)
+			err = fmt.Errorf("it does not answer on the data streams: %w", err)
 		}
 	}
 	if err != nil {
@@ -191,7 +191,7 @@ func (s *Service) reportOf(ctx context.Context, m client.Member, wish byte) repo
 // answerReport is the handler of protoReport.
 func (s *Service) answerReport(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 	if len(request) != 1 {
-		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	r, err := s.report(ctx, request[0])
 	if err != nil {

@@ -75,7 +75,7 @@ func (s *Service) answerOthers(_ context.Context, _ p2p.NodeID, request []byte) 
 func answerPast(request []byte, answer func(pastQuestion) any) ([]byte, error) {
 	var q pastQuestion
 	if err := json.Unmarshal(request, &q); err != nil {
-		return nil, &p2p.RemoteError{Code: "malformed", Message: "the question cannot be read: it is of another version"}
+		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
 	}
 	return json.Marshal(answer(q))
 }

@@ -112,7 +112,7 @@ func change(to *ring.View, members []client.Member, field, text string, set func
 func setWeight(m *ring.Member, field, value string) error {
 	w, err := strconv.ParseUint(value, 10, 32)
 	if err != nil {
-		return social.InvalidField(field, "%q must be a number; 100 is one ordinary node", value)
+		return social.InvalidField(field, "%q must be a number; the default weight is 100", value)
 	}
 	m.Weight = uint32(w)
 	if err := config.VerifyWeight(m.Weight); err != nil {
@@ -179,12 +179,12 @@ func notesOn(to *ring.View, added int) []string {
 	case owners == 0:
 		notes = append(notes, "no node would be left to hold the data")
 	case owners < copies:
-		notes = append(notes, fmt.Sprintf("only %d of %d copies can be kept by so few nodes", owners, copies))
+		notes = append(notes, fmt.Sprintf("there are only enough nodes for %d of %d copies", owners, copies))
 	case zoned && len(zones) < copies:
-		notes = append(notes, fmt.Sprintf("%d zones hold %d copies: some zones hold two of a partition", len(zones), copies))
+		notes = append(notes, fmt.Sprintf("%d zones hold %d copies, so some zones hold two copies of a partition", len(zones), copies))
 	}
 	if added > 1 {
-		notes = append(notes, "nodes that join at once each prepare as if they joined alone: let them join one after another")
+		notes = append(notes, "nodes that join together each copy data as if they were joining alone; add them one at a time")
 	}
 	return notes
 }

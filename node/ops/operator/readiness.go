@@ -138,12 +138,12 @@ func (s *Service) Readiness(context.Context) client.Readiness {
 // Reasons for which a node that is leaving or stopping is not ready. It still serves
 // requests, but other nodes should be preferred.
 const (
-	leaving = "the node is leaving the ring; ask another"
-	left    = "the node has left the ring; ask another"
+	leaving = "the node is leaving the ring; try another node"
+	left    = "the node has left the ring; try another node"
 
-	cutOff = "this edge node reaches none of the nodes that hold the data; check that those of --join are running"
+	cutOff = "this edge node cannot reach any storage node; check that the --join nodes are running"
 
-	draining = "the node is draining: it is about to stop; ask another"
+	draining = "the node is draining before it stops; try another node"
 )
 
 // ready reports whether the node serves, and the reason if not.
@@ -154,9 +154,10 @@ func (s *Service) ready() (bool, string) {
 	case s.cfg.Stopping():
 		return false, "the node is stopping"
 	case s.cfg.Store.View() == nil:
-		return false, "the node has not reached the cluster it is to join; check that a node of --join is running and has the same secret, and that the first node was started without --join. Several nodes with the same --join start a cluster together once more than half of them run"
+		return false, "the node has not reached its cluster yet; check that one of the --join nodes is running and has the same secret, and that the first " +
+			"node was started without --join. Several nodes with the same --join list form a cluster once more than half of them are running"
 	case s.unjoined():
-		return false, "this node has a cluster of its own, although --join names others"
+		return false, "this node has its own cluster, although --join lists other nodes"
 	case s.isEdge() && !s.reachesOwner():
 		return false, cutOff
 	case s.isEdge():
@@ -166,7 +167,7 @@ func (s *Service) ready() (bool, string) {
 	case s.ringState() == ring.Gone.String():
 		return false, left
 	case s.ringState() != ring.Active.String():
-		return false, "the node is joining: it copies its share of the data from the others"
+		return false, "the node is joining: it is copying its share of the data from the other nodes"
 	case !s.cfg.Store.Active() && !s.stoodInFor():
 		return false, "the node is catching up with the other owners of its data"
 	}
@@ -228,7 +229,7 @@ func (s *Service) unspared(status []replica.PartitionStatus) []string {
 		}
 	}
 	if s.cfg.Engine.Stats().ReadOnly {
-		faults[fmt.Sprintf("node %s takes no writes: its disk is nearly full", self.Short())] = true
+		faults[fmt.Sprintf("node %s is rejecting writes: its disk is nearly full", self.Short())] = true
 	}
 	out := []string{}
 	if lone > 0 {

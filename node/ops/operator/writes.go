@@ -151,13 +151,13 @@ func (m mergedRow) birth(b crdt.Birth, key []byte) client.ExplainedWrite {
 	top, _ := winner()
 	switch {
 	case !slices.ContainsFunc(m.row.Births, is):
-		w.Outcome, w.Why = "removed", "a node has seen it and shows it no more: it was removed or put anew there, and that holds everywhere"
+		w.Outcome, w.Why = "removed", "a node has seen it but no longer shows it: it was removed or replaced there, which applies everywhere"
 	case top.Dot != b.Dot:
-		w.Outcome, w.Why = "loses", fmt.Sprintf("of %d that were written at once, %s holds, by time and then dot", len(m.row.Births), rule)
+		w.Outcome, w.Why = "loses", fmt.Sprintf("of %d concurrent writes, %s wins, by time and then dot", len(m.row.Births), rule)
 	case len(m.row.Births) > 1:
-		w.Outcome, w.Why = "wins", fmt.Sprintf("%s of %d that were written at once, by time and then dot", rule, len(m.row.Births))
+		w.Outcome, w.Why = "wins", fmt.Sprintf("%s of %d concurrent writes, by time and then dot", rule, len(m.row.Births))
 	default:
-		w.Outcome, w.Why = "wins", "the only one that stands"
+		w.Outcome, w.Why = "wins", "the only remaining write"
 	}
 	return w
 }
@@ -173,7 +173,7 @@ func (m mergedRow) field(f crdt.Field, key []byte) client.ExplainedWrite {
 	case ok:
 		w.Outcome, w.Why = "loses", "another was written later, by time and then dot"
 	default:
-		w.Outcome, w.Why = "removed", "the row that it was written to is removed, or has not come yet"
+		w.Outcome, w.Why = "removed", "its row was removed, or has not arrived yet"
 	}
 	return w
 }

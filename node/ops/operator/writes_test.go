@@ -65,7 +65,7 @@ func TestAWriteThatANodeHasSeenAndNoLongerShowsIsRemoved(t *testing.T) {
 	if got.Exists || by[made.String()].Outcome != "removed" || by[made.String()].Ended[0] != "b" {
 		t.Errorf("%+v", got)
 	}
-	if w := by[edited.String()]; w.Outcome != "removed" || w.Lacks[0] != "b" || !strings.Contains(w.Why, "the row that it was written to is removed") {
+	if w := by[edited.String()]; w.Outcome != "removed" || w.Lacks[0] != "b" || !strings.Contains(w.Why, "its row was removed") {
 		t.Errorf("%+v", w)
 	}
 }

@@ -55,7 +55,7 @@ func NewExporter(endpoint, node string, log *slog.Logger, metrics prometheus.Reg
 		http: &http.Client{Timeout: exportTimeout}, queue: make(chan record, maxQueue),
 		spans: promauto.With(metrics).NewCounterVec(prometheus.CounterOpts{
 			Name: "grapevine_trace_spans_total",
-			Help: "Spans made, by what became of them: exported, dropped (too many waited) or refused (the collector did not take them).",
+			Help: "Spans, by outcome: exported, dropped (the queue was full) or refused (rejected by the collector).",
 		}, []string{"outcome"}),
 	}
 	for _, outcome := range []string{"exported", "dropped", "refused"} {
@@ -120,7 +120,7 @@ func (e *Exporter) send(batch []record) {
 		outcome = "refused"
 		if now := time.Now(); now.After(e.complain) {
 			e.complain = now.Add(complaintPace)
-			e.log.Warn("traces are lost: see that the collector of --otlp-endpoint runs", "error", err, "spans", len(batch))
+			e.log.Warn("traces are being lost; check that the collector at --otlp-endpoint is running", "error", err, "spans", len(batch))
 		}
 	}
 	e.spans.WithLabelValues(outcome).Add(float64(len(batch)))

@@ -191,7 +191,7 @@ func TestSpansThatTheCollectorDoesNotTakeAreCountedAndGivenUp(t *testing.T) {
 			t.Errorf("%v spans %s, want %v", got, outcome, want)
 		}
 	}
-	if n := strings.Count(l.text.String(), "traces are lost"); n != 1 {
+	if n := strings.Count(l.text.String(), "traces are being lost"); n != 1 {
 		t.Errorf("%d complaints", n)
 	}
 }

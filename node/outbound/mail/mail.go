@@ -80,7 +80,7 @@ func New(cfg Config) (*Service, error) {
 	s := &Service{cfg: cfg, templates: map[string]*template.Template{}, local: make(chan task, maxLocal)}
 	for _, name := range []string{social.MailConfirm, social.MailReset, social.MailModerated} {
 		if err := s.load(name); err != nil {
-			return nil, fmt.Errorf("the template %s.txt: %w; mend it, or leave out --mail-templates", name, err)
+			return nil, fmt.Errorf("the template %s.txt: %w; fix it, or omit --mail-templates", name, err)
 		}
 	}
 	block, err := aes.NewCipher(cfg.Key)
@@ -88,11 +88,11 @@ func New(cfg Config) (*Service, error) {
 		s.cipher, err = cipher.NewGCMWithRandomNonce(block)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the key of mail: %w", err)
+		return nil, fmt.Errorf("derive the mail key: %w", err)
 	}
 	if cfg.Server != "" {
 		if s.server, err = newServer(cfg); err != nil {
-			return nil, fmt.Errorf("%w; mend --smtp or --smtp-password-file", err)
+			return nil, fmt.Errorf("%w; fix --smtp or --smtp-password-file", err)
 		}
 	}
 	return s, nil
@@ -119,7 +119,7 @@ func (s *Service) submit(ctx context.Context, t task) error {
 	case s.local <- t:
 		return nil
 	default:
-		return social.Errorf(social.Overloaded, "too much mail waits to be sent; try again later")
+		return social.Errorf(social.Overloaded, "too many emails are queued; try again later")
 	}
 }
 
@@ -127,11 +127,11 @@ func (s *Service) submit(ctx context.Context, t task) error {
 func (s *Service) enqueue(ctx context.Context, t task, once string) error {
 	plain, err := json.Marshal(t)
 	if err != nil {
-		return fmt.Errorf("encode an e-mail: %w", err)
+		return fmt.Errorf("encode an email: %w", err)
 	}
 	job := social.NewJob{Queue: social.MailQueue, MaxAttempts: attempts, Once: once}
 	if job.Payload, err = json.Marshal(s.cipher.Seal(nil, nil, plain, nil)); err != nil {
-		return fmt.Errorf("encode an e-mail: %w", err)
+		return fmt.Errorf("encode an email: %w", err)
 	}
 	// The write stays out of the client's session, whose token would tell how much mail was queued
 	// between two requests, and so whether an address has an account.
@@ -152,8 +152,8 @@ func (s *Service) Work(ctx context.Context, _ social.Identity, job social.Leased
 		err = s.do(ctx, t, func(m task) error { return s.enqueue(ctx, m, m.ID) })
 	}
 	if errors.Is(err, errRefused) || err != nil && job.Attempt >= attempts {
-		s.cfg.Log.Error("an e-mail was not sent", "attempts", job.Attempt, "error", err)
-		err = social.Errorf(social.Invalid, "not sent; the log of a node says why") // the cause may name the address
+		s.cfg.Log.Error("an email was not sent", "attempts", job.Attempt, "error", err)
+		err = social.Errorf(social.Invalid, "not sent; see the node logs") // the cause may name the address
 	}
 	return nil, err
 }
@@ -178,7 +178,7 @@ func (s *Service) Run(ctx context.Context) {
 			return
 		case t := <-s.local:
 			if err := s.try(ctx, t); err != nil && ctx.Err() == nil {
-				s.cfg.Log.Error("an e-mail was not sent", "error", err)
+				s.cfg.Log.Error("an email was not sent", "error", err)
 			}
 		}
 	}
@@ -214,7 +214,7 @@ func (s *Service) deliver(ctx context.Context, id string, m social.MailMessage) 
 		return errors.Join(errRefused, err)
 	}
 	if s.server == nil {
-		s.cfg.Log.Warn("an e-mail is logged, since --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
+		s.cfg.Log.Warn("logging an email because --smtp is not set", "to", m.To, "subject", subject, "code", m.Code, "text", body)
 		return nil
 	}
 	return s.server.send(ctx, id, m.To, subject, body)

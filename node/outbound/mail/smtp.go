@@ -22,7 +22,7 @@ import (
 const attemptTime = 20 * time.Second
 
 // errRefused marks a failure that another attempt would not mend.
-var errRefused = errors.New("refused for good")
+var errRefused = errors.New("permanently rejected")
 
 // server is the SMTP server that takes all mail.
 type server struct {

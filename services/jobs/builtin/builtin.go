@@ -97,7 +97,7 @@ func (s *Service) Reschedule(ctx context.Context, who social.Identity, id string
 
 func (s *Service) checkTime(at time.Time) error {
 	if wait := at.Sub(s.Now()); wait < -lateness || wait > social.MaxJobDelay {
-		return social.InvalidField("publish_at", "must be within the next year; leave it out to publish now")
+		return social.InvalidField("publish_at", "must be within the next year; omit it to publish now")
 	}
 	return nil
 }
@@ -197,7 +197,7 @@ func (s *Service) OpenExport(ctx context.Context, who social.Identity, ref, job 
 func (s *Service) open(ctx context.Context, file string) (io.ReadSeekCloser, error) {
 	r, err := s.Files.Open(ctx, file)
 	if errors.Is(err, store.ErrNotFound) {
-		err = social.Errorf(social.NotFound, "the file was kept for a day, and is gone; begin anew")
+		err = social.Errorf(social.NotFound, "the file expired after a day; start again")
 	}
 	if err != nil {
 		return nil, err

@@ -105,7 +105,7 @@ func firstFrame(file []byte) (still []byte, at image.Point) {
 	return riff(append(appendChunk(nil, "VP8X", extended), parts...)), at
 }
 
-var errOutsideCanvas = errors.New("its first frame is larger than the picture")
+var errOutsideCanvas = errors.New("its first frame is larger than the image")
 
 // onCanvas returns a frame at its place on a transparent canvas, as browsers show it.
 func onCanvas(frame image.Image, at image.Point, canvas image.Config) (image.Image, error) {

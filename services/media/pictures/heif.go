@@ -36,23 +36,23 @@ const (
 // convert returns a HEIF file in a type that prepare reads.
 func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (converted []byte, as string, err error) {
 	if len(s.converter) == 0 {
-		return nil, "", social.InvalidField("file", "is %s, which this node cannot convert: send it as JPEG", kind)
+		return nil, "", social.InvalidField("file", "is %s, which this node cannot convert; send it as JPEG", kind)
 	}
 	data, err := io.ReadAll(file)
 	if err != nil {
-		return nil, "", fmt.Errorf("read the picture: %w", err)
+		return nil, "", fmt.Errorf("read the image: %w", err)
 	}
 	h := parseHEIF(data)
 	kind = h.kind()
 	width, height := largest(h.properties)
 	if width == 0 {
-		return nil, "", unreadable(errors.New("it does not say how large it is"))
+		return nil, "", unreadable(errors.New("it has no dimensions"))
 	}
 	if width > s.pixels/height {
 		return nil, "", tooManyPixels(width, height, s.pixels)
 	}
 	if _, rows := largest(h.of(h.primary)); kind == HEIC && rows < 2 { // see decodeItem
-		return nil, "", social.InvalidField("file", "is HEIC with a single row of pixels: send it as JPEG or PNG")
+		return nil, "", social.InvalidField("file", "is a HEIC image with a single row of pixels; send it as JPEG or PNG")
 	}
 	memory := convertMemory + convertPixelBytes*width*height
 	converter := exec.CommandContext(ctx, s.converter[0], slices.Concat(s.converter[1:], []string{kind, strconv.Itoa(memory)})...)
@@ -60,9 +60,9 @@ func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (conv
 	converted, err = converter.Output()
 	switch {
 	case errors.As(err, new(*exec.ExitError)):
-		return nil, "", social.InvalidField("file", "the picture is damaged, or takes too much time or memory to convert: send it as JPEG")
+		return nil, "", social.InvalidField("file", "the image is damaged, or needs too much time or memory to convert; send it as JPEG")
 	case err != nil:
-		return nil, "", fmt.Errorf("convert a picture: %w", err)
+		return nil, "", fmt.Errorf("convert an image: %w", err)
 	case bytes.HasPrefix(converted, []byte("\x89PNG")):
 		return converted, PNG, nil
 	}
@@ -72,7 +72,7 @@ func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (conv
 // prepareHEIF is Prepare for a picture that has to be converted. They take turns.
 func (s *Studio) prepareHEIF(ctx context.Context, kind string, file io.Reader, side int) (Picture, error) {
 	if err := s.converting.Acquire(ctx, 1); err != nil {
-		return Picture{}, fmt.Errorf("wait for other pictures: %w", err)
+		return Picture{}, fmt.Errorf("wait for other images: %w", err)
 	}
 	defer s.converting.Release(1)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), convertTime)

@@ -107,25 +107,25 @@ func (s *Studio) Prepare(ctx context.Context, kind string, file io.ReadSeeker, s
 	// No more are at work than there are processors.
 	need := max(int64(m.Width)*int64(m.Height)*int64(m.bytes), s.memory/int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
 	if err := s.room.Acquire(ctx, need); err != nil {
-		return Picture{}, fmt.Errorf("wait for other pictures: %w", err)
+		return Picture{}, fmt.Errorf("wait for other images: %w", err)
 	}
 	defer s.room.Release(need)
 	data, err := io.ReadAll(file)
 	if err != nil {
-		return Picture{}, fmt.Errorf("read the picture: %w", err)
+		return Picture{}, fmt.Errorf("read the image: %w", err)
 	}
 	return prepare(kind, data, side)
 }
 
 func tooManyPixels(width, height, most int) error {
-	return social.InvalidField("file", "the picture has %d × %d pixels; make it smaller: at most %d are taken", width, height, most)
+	return social.InvalidField("file", "the image is %d × %d pixels; resize it to at most %d pixels", width, height, most)
 }
 
 func unreadable(err error) error {
 	if isUnsupported(err) {
-		return social.InvalidField("file", "is a rare kind of JPEG that cannot be read here (%v): save it again as an ordinary JPEG, or as PNG", err)
+		return social.InvalidField("file", "is an unsupported kind of JPEG (%v); save it as a standard JPEG or as PNG", err)
 	}
-	return social.InvalidField("file", "the picture cannot be read, or is not complete (%v): save it again as JPEG or PNG", err)
+	return social.InvalidField("file", "the image is unreadable or truncated (%v); save it again as JPEG or PNG", err)
 }
 
 func prepare(kind string, file []byte, side int) (Picture, error) {

@@ -11,7 +11,7 @@ import (
 	"grapevine/store"
 )
 
-var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is wrong, used up or too old; ask for another"}
+var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is invalid, used up or expired; ask for a new one"}
 
 // Expect returns the error with which Admit would refuse a sign-up now.
 func (s *Service) Expect(ctx context.Context, n social.NewUser) error {
@@ -44,9 +44,9 @@ func (s *Service) door(ctx context.Context, n social.NewUser) (mode social.SignU
 	case err != nil, mode == social.SignUpOpen, mode == social.SignUpApproval && n.Invite == "":
 		return mode, invite, err
 	case mode == social.SignUpClosed:
-		return mode, invite, social.Errorf(social.Forbidden, "this community takes no new accounts")
+		return mode, invite, social.Errorf(social.Forbidden, "this community is closed to new accounts")
 	case n.Invite == "":
-		return mode, invite, &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is needed to sign up here; ask a moderator for one"}
+		return mode, invite, &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is required to sign up here; ask a moderator for one"}
 	}
 	invite, err = s.Invite(ctx, n.Invite)
 	if social.KindOf(err) == social.NotFound || err == nil && (invite.Uses >= invite.MaxUses || !s.Now().Before(invite.ExpiresAt)) {

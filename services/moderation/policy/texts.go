@@ -21,7 +21,7 @@ const (
 
 // unwanted does not say which filter it was: that would teach how to get past it.
 func unwanted(field string) error {
-	return social.InvalidField(field, "has words or links that this community does not allow; leave them out")
+	return social.InvalidField(field, "contains words or links that this community does not allow; remove them")
 }
 
 // Screen refuses texts that any filter finds: they cannot be held.

@@ -32,7 +32,7 @@ type draft struct {
 func (s *Service) draft(owner string) (*draft, error) {
 	slot, ok := social.SlotOf(owner)
 	if !ok {
-		return nil, fmt.Errorf("files: %q is no id of an owner", owner)
+		return nil, fmt.Errorf("files: %q is not a valid owner ID", owner)
 	}
 	return &draft{s: s, id: social.NewID(slot, s.cfg.Now())}, nil
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrTooLarge is returned for content beyond the limit.
-var ErrTooLarge = errors.New("files: the content is larger than allowed")
+var ErrTooLarge = errors.New("files: the content is too large")
 
 // LooseLife is how long a file stays that nothing refers to.
 const LooseLife = 24 * time.Hour

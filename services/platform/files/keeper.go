@@ -63,7 +63,7 @@ func NewKeeper(cfg KeeperConfig) *Keeper {
 // Run works until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
 	logtail.New(logtail.Config{
-		Log: k.cfg.Log, Consumer: consumer, Name: "the care for files", Logger: k.cfg.Logger,
+		Log: k.cfg.Log, Consumer: consumer, Name: "file cleanup", Logger: k.cfg.Logger,
 		Families: []store.Family{schema.FamilyBlockUse},
 		Chunk:    readChunk, Take: k.take, Tend: k.tend,
 	}).Run(ctx)
@@ -131,7 +131,7 @@ func (k *Keeper) tend(ctx context.Context) error {
 				continue
 			}
 			if err := k.settle(ctx, after); err != nil && ctx.Err() == nil {
-				k.cfg.Logger.Debug("a file that nothing refers to stays for now", "file", after, "error", err)
+				k.cfg.Logger.Debug("could not remove an unreferenced file; will retry", "file", after, "error", err)
 			}
 		}
 		if len(entries) < sweepRows || ctx.Err() != nil {

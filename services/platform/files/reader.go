@@ -64,7 +64,7 @@ func (r *Reader) Seek(offset int64, whence int) (int64, error) {
 		offset += r.file.Size
 	}
 	if offset < 0 {
-		return r.at, errors.New("files: seek to before the beginning")
+		return r.at, errors.New("files: negative seek position")
 	}
 	r.at = offset
 	return offset, nil
@@ -188,7 +188,7 @@ func (r *Reader) load() error {
 		return got.err
 	}
 	if r.at >= next.offset+int64(len(got.data)) {
-		return fmt.Errorf("%w: the file was removed meanwhile", store.ErrNotFound)
+		return fmt.Errorf("%w: the file was deleted during the read", store.ErrNotFound)
 	}
 	r.recycle(r.block)
 	r.block = got
@@ -258,7 +258,7 @@ func (r *Reader) scan(rows store.Range) ([]piece, error) {
 		return nil, err
 	}
 	if len(entries) == 0 {
-		return nil, fmt.Errorf("%w: the file was removed meanwhile", store.ErrNotFound)
+		return nil, fmt.Errorf("%w: the file was deleted during the read", store.ErrNotFound)
 	}
 	pieces := make([]piece, len(entries))
 	for i, e := range entries {

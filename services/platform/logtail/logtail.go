@@ -93,7 +93,7 @@ func (r *Reader) Run(ctx context.Context) {
 	looked := time.Time{}
 	for ctx.Err() == nil {
 		began := time.Now()
-		more, ok := false, r.try(ctx, "begin", r.begin) && r.try(ctx, "get ready", r.cfg.Ready)
+		more, ok := false, r.try(ctx, "begin", r.begin) && r.try(ctx, "initialize", r.cfg.Ready)
 		if ok {
 			ok = r.try(ctx, "follow the change log", func(ctx context.Context) (err error) {
 				more, err = r.next(ctx)

@@ -156,12 +156,12 @@ var kinds = [256]Kind{
 	FamilyNotice:      {"notices", "user/notice", from(FamilyName), withAccount, leader, stays, plain, 1},
 	FamilyRevoked:     {"revoked tokens", "user/token", source, withAccount, leader, stays, private, 1},
 	FamilyLogIn:       {"log-ins", "user/token", source, withAccount, leader, stays, private, 3},
-	FamilyImported:    {"ids elsewhere", "name", source, never, nobody, stays, plain, 3},
+	FamilyImported:    {"imported ids", "name", source, never, nobody, stays, plain, 3},
 	FamilyIdempotency: {"idempotency keys", "user/key", source, withAccount, nobody, stays, plain, 1},
-	FamilyReach:       {"changes of reach", "user/what", source, withAccount, leader, stays, plain, 3},
+	FamilyReach:       {"changes of visibility", "user/what", source, withAccount, leader, stays, plain, 3},
 
 	// How the owner of an account gets back in.
-	FamilyAddress:      {"e-mail addresses", "user/address", source, withAccount, leader, stays, private, 3},
+	FamilyAddress:      {"email addresses", "user/address", source, withAccount, leader, stays, private, 3},
 	FamilyAddressee:    {"accounts of the address", "address/user", reverseOf(FamilyAddress), withAccount, leader, stays, private, 3},
 	FamilyRecoveryCode: {"recovery codes", "user/code", source, withAccount, leader, stays, private, 3},
 
@@ -173,8 +173,8 @@ var kinds = [256]Kind{
 	// What two accounts are to each other.
 	FamilyFollowing: {"following", "user/followee", source, withAccount, leader, imported, plain, 1},
 	FamilyFollower:  {"followers", "user/follower", reverseOf(FamilyFollowing), withAccount, leader, exported, plain, 1},
-	FamilyApplied:   {"requests to follow", "user/followee", source, withAccount, leader, stays, plain, 3},
-	FamilyApplicant: {"requests to be followed", "user/follower", reverseOf(FamilyApplied), withAccount, leader, stays, plain, 3},
+	FamilyApplied:   {"follow requests sent", "user/followee", source, withAccount, leader, stays, plain, 3},
+	FamilyApplicant: {"follow requests received", "user/follower", reverseOf(FamilyApplied), withAccount, leader, stays, plain, 3},
 	FamilyAgreed:    {"friends", "user/other", source, withAccount, leader, imported, plain, 1},
 	FamilyAsked:     {"friend requests", "user/other", reverseOf(FamilyAgreed), withAccount, leader, stays, plain, 1},
 	FamilyEnded:     {"ended friendships", "user/other/act", source, withAccount, leader, stays, plain, 1},
@@ -188,13 +188,13 @@ var kinds = [256]Kind{
 	FamilyAuthorPost:   {"posts of the author", "user/post", from(FamilyPost), withPost, leader, stays, plain, 1},
 	FamilyEdit:         {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
 	FamilyHome:         {"home timeline", "user/post", from(FamilyAuthorPost, FamilyFollower), withPost, nobody, stays, plain, 1},
-	FamilyHighFollower: {"broad author", "user", from(FamilyFollower), withAccount, everyOwner, stays, plain, 2},
+	FamilyHighFollower: {"high-follower author", "user", from(FamilyFollower), withAccount, everyOwner, stays, plain, 2},
 	FamilyMerged:       {"authors merged at reading", "user/author", from(FamilyHighFollower, FamilyFollower), withAccount, leader, stays, plain, 2},
 	FamilyTagged:       {"hashtag", "tag/post", from(FamilyAuthorPost, FamilyEdit), withPost, nobody, stays, plain, 1},
 	FamilyFollowedTag:  {"followed hashtags", "user/tag", source, withAccount, leader, imported, private, 4},
 	FamilyMentioned:    {"mentions", "user/post", causedBy(FamilyAuthorPost, FamilyEdit), withPost, leader, stays, plain, 1},
 	FamilyReply:        {"replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 1},
-	FamilyUncounted:    {"replies that are not counted", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 2},
+	FamilyUncounted:    {"uncounted replies", "post/reply", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 2},
 
 	// Conversations: the direct posts of an account, sent and received.
 	FamilyDirect:           {"direct posts", "user/post", from(FamilyAuthorPost), withPost, nobody, stays, plain, 3},
@@ -241,15 +241,15 @@ var kinds = [256]Kind{
 	// Moderation. A report lies in the slot of its id, and goes with its row under the account.
 	FamilyReport:    {"report", "state/report", source, withAccount, nobody, stays, indexed, 3},
 	FamilyReported:  {"reports on the account", "user/subject/reporter/report", source, withAccount, leader, stays, private, 3},
-	FamilyAction:    {"act of a moderator", "action", source, never, nobody, stays, indexed, 3},
-	FamilySetting:   {"settings of the community", "community/name", source, never, nobody, stays, plain, 3},
-	FamilyFilter:    {"filters of the community", "community/filter", source, never, nobody, stays, plain, 3},
+	FamilyAction:    {"moderator actions", "action", source, never, nobody, stays, indexed, 3},
+	FamilySetting:   {"community settings", "community/name", source, never, nobody, stays, plain, 3},
+	FamilyFilter:    {"community filters", "community/filter", source, never, nobody, stays, plain, 3},
 	FamilyInvite:    {"invitation", "invite", source, never, nobody, stays, indexed, 3},
-	FamilyInviteUse: {"uses of the invitation", "invite/number", source, never, nobody, stays, plain, 3},
+	FamilyInviteUse: {"invitation uses", "invite/number", source, never, nobody, stays, plain, 3},
 
 	// What suspended and silenced accounts did. The target, and the first part of the reverse row's key, may be a post.
-	FamilyWithheld:   {"withheld acts", "user/family/other/target", from(FamilyReach), withAccount, leader, stays, private, 4},
-	FamilyDiscounted: {"withheld acts of others", "user/actor/family/other", reverseOf(FamilyWithheld), withAccount, leader, stays, private, 4},
+	FamilyWithheld:   {"withheld interactions", "user/family/other/target", from(FamilyReach), withAccount, leader, stays, private, 4},
+	FamilyDiscounted: {"withheld interactions of others", "user/actor/family/other", reverseOf(FamilyWithheld), withAccount, leader, stays, private, 4},
 
 	// Webhooks.
 	FamilyWebhook:         {"webhooks", "user/webhook", source, withWebhook, leader, stays, indexed, 2},
@@ -262,35 +262,35 @@ var kinds = [256]Kind{
 	FamilyRestored: {"restore mark", "slot", from(FamilyUser), never, nobody, stays, plain, 3},
 
 	// Readers of the change feed.
-	FamilyChangePlace:    {"places of readers of changes", "group/partition", source, never, nobody, stays, plain, 3},
+	FamilyChangePlace:    {"consumer group positions", "group/partition", source, never, nobody, stays, plain, 3},
 	FamilyApplicationKey: {"keys of applications", "community/kind/id", source, never, nobody, stays, plain, 4},
 	FamilyNeverPublic:    {"deletion that the public feed omits", "name", from(FamilyPost, FamilyUser), never, nobody, stays, indexed, 4},
 
 	// Files. One ends with what refers to it: whoever removes that removes the file.
 	FamilyFile:      {"file", "file", source, withFile, leader, stays, plain, 3},
-	FamilyPiece:     {"pieces of the file", "file/offset/block", source, withFile, leader, stays, plain, 3},
-	FamilyBlockUse:  {"uses of the block", "block/file/offset", reverseOf(FamilyPiece), withFile, nobody, stays, indexed, 3},
+	FamilyPiece:     {"file pieces", "file/offset/block", source, withFile, leader, stays, plain, 3},
+	FamilyBlockUse:  {"block references", "block/file/offset", reverseOf(FamilyPiece), withFile, nobody, stays, indexed, 3},
 	FamilyLooseFile: {"new file", "file", from(FamilyFile), withFile, nobody, stays, indexed, 3},
 
 	// The object store. An object and a part go with the files to which they refer.
 	FamilyAccessKey:  {"access keys", "user/key", source, withAccount, leader, stays, private, 3},
-	FamilyBucketName: {"claim to the name of a bucket", "name", source, withAccount, nobody, stays, plain, 3},
+	FamilyBucketName: {"bucket name claim", "name", source, withAccount, nobody, stays, plain, 3},
 	FamilyBucket:     {"buckets", "user/bucket", source, withBucket, leader, stays, plain, 3},
 	FamilyObject:     {"objects", "user/bucket/object", source, withBucket, leader, stays, plain, 3},
-	FamilyUpload:     {"uploads in parts", "user/bucket/upload", source, withBucket, leader, stays, indexed, 3},
-	FamilyUploadPart: {"parts of uploads", "user/bucket/upload/part", source, withUpload, leader, stays, plain, 3},
+	FamilyUpload:     {"multipart uploads", "user/bucket/upload", source, withBucket, leader, stays, indexed, 3},
+	FamilyUploadPart: {"upload parts", "user/bucket/upload/part", source, withUpload, leader, stays, plain, 3},
 
 	// Pictures, videos and sounds. Their files end with these rows.
-	FamilyPostMedia:      {"media of the post", "post/file", source, withPost, leader, stays, plain, 3},
-	FamilyProfilePicture: {"pictures of the profile", "user/file", source, withAccount, leader, stays, plain, 3},
+	FamilyPostMedia:      {"post media", "post/file", source, withPost, leader, stays, plain, 3},
+	FamilyProfilePicture: {"profile images", "user/file", source, withAccount, leader, stays, plain, 3},
 
 	// Jobs. They change often, and nothing follows from it but what services/jobs does. A job goes
 	// with its place.
 	FamilyQueue:       {"queues", "user/queue", source, withQueue, leader, stays, indexed, 3},
 	FamilyJob:         {"jobs", "user/job", source, withAccount, nobody, stays, plain, 3},
-	FamilyJobPlace:    {"places of jobs", "user/queue/place", source, withQueue, nobody, stays, plain, 3},
+	FamilyJobPlace:    {"job index", "user/queue/place", source, withQueue, nobody, stays, plain, 3},
 	FamilyJobKey:      {"keys of waiting jobs", "user/queue/key", source, withQueue, nobody, stays, plain, 3},
-	FamilySchedule:    {"schedules of jobs", "user/queue/schedule", source, withQueue, leader, stays, plain, 3},
+	FamilySchedule:    {"job schedules", "user/queue/schedule", source, withQueue, leader, stays, plain, 3},
 	FamilyWorkerToken: {"worker tokens", "user/queue/token", source, withQueue, leader, stays, private, 4},
 }
 

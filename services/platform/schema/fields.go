@@ -187,21 +187,21 @@ const FieldPlanned uint8 = 1
 var fields = map[store.Family]map[uint8]string{
 	FamilyUser: {
 		FieldDisplayName: "display name", FieldBio: "bio", FieldAvatar: "avatar", FieldUsername: "username",
-		FieldSignedUp: "sign-up repeated", FieldHeader: "header", FieldProfile: "fields of the profile",
+		FieldSignedUp: "sign-up repeated", FieldHeader: "header", FieldProfile: "profile fields",
 		FieldLocked: "locked", FieldUnsearchable: "unsearchable", FieldMutedWords: "muted words", FieldFilters: "has filters",
-		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "waits for approval",
+		FieldRole: "role", FieldSilenced: "silenced", FieldSuspended: "suspended", FieldPending: "awaiting approval",
 		FieldDefaultVisibility: "default visibility", FieldDefaultLanguage: "default language", FieldDefaultSensitive: "sensitive by default",
 		FieldFollowsTags: "follows hashtags",
 	},
 	FamilyCredential: {
 		FieldGone: "deleted", FieldHash: "password hash", FieldGeneration: "generation", FieldUsername: "username",
-		FieldEmail: "e-mail address", FieldNewEmail: "new e-mail address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
-		FieldFactorUsed: "latest code of the second factor",
+		FieldEmail: "email address", FieldNewEmail: "new email address", FieldFactor: "second factor", FieldNewFactor: "new second factor",
+		FieldFactorUsed: "last two-factor code",
 	},
 	FamilyNotice:      {FieldNoticeAct: "act", FieldNoticeReason: "reason", FieldNoticePost: "post", FieldNoticeText: "excerpt"},
-	FamilyName:        {FieldClaimKey: "key of the sign-up"},
-	FamilyFollowing:   {FieldSince: "made at the source"},
-	FamilyLiked:       {FieldSince: "made at the source"},
+	FamilyName:        {FieldClaimKey: "sign-up key"},
+	FamilyFollowing:   {FieldSince: "created at the source"},
+	FamilyLiked:       {FieldSince: "created at the source"},
 	FamilyLogIn:       {FieldExpires: "expiry"},
 	FamilyIdempotency: {FieldRepeated: "request repeated"},
 	FamilyPost: {
@@ -211,7 +211,7 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyEdit: {FieldEditMentions: "mentions"},
 	FamilyAuthorPost: {
-		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the answered post",
+		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
 		FieldUnlisted: "unlisted",
 	},
@@ -226,7 +226,7 @@ var fields = map[store.Family]map[uint8]string{
 	},
 	FamilyWebhookDelivery: {FieldProgress: "progress", FieldMatter: "matter", FieldAct: "act"},
 	FamilyFile: {
-		FieldContent: "content", FieldKept: "kept", FieldDue: "due to go", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
+		FieldContent: "content", FieldKept: "kept", FieldDue: "expires at", FieldHeld: "held for", FieldReport: "evidence of", FieldMedium: "kind of media", FieldDescription: "description", FieldUsedBy: "used by", FieldDuration: "duration",
 	},
 	FamilyReport:   {FieldEvidence: "evidence"},
 	FamilyBucket:   {FieldBucketPolicy: "policy", FieldBucketCORS: "CORS", FieldBucketTags: "tags", FieldBucketPublic: "public", FieldBucketNoACLs: "no ACLs"},

@@ -51,7 +51,7 @@ func DecodeLogIn(row crdt.Row) (LogInRecord, error) {
 	f, _ := row.Field(FieldExpires)
 	expires, err := decodeTime(f.Value)
 	if err != nil {
-		return LogInRecord{}, fmt.Errorf("expiry of a log-in: %w", err)
+		return LogInRecord{}, fmt.Errorf("login expiry: %w", err)
 	}
 	return LogInRecord{Device: rec.Device, Generation: rec.Generation, Renewed: f.Time.Time(), Expires: expires}, nil
 }

@@ -82,7 +82,7 @@ func overtaken[T any](ctx context.Context, o Once, find func(ctx context.Context
 		return none, err
 	}
 	if !known {
-		return none, fmt.Errorf("what a claimed key was used for: %w", store.ErrBehind)
+		return none, fmt.Errorf("result of an idempotency key: %w", store.ErrBehind)
 	}
 	return kept(find(read, id))
 }
@@ -93,7 +93,7 @@ func kept[T any](found T, err error) (T, error) {
 	if social.KindOf(err) == social.NotFound {
 		err = &social.Error{
 			Kind: social.Conflict, Field: "Idempotency-Key",
-			Detail: "what was made with the key is gone; take another key to make it anew",
+			Detail: "the object created with this key was deleted; use a new key to create it again",
 		}
 	}
 	return found, err

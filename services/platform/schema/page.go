@@ -29,7 +29,7 @@ func Verify(cut social.Cut) (social.Cut, error) {
 		id = strings.TrimPrefix(id, newer)
 	}
 	if _, ok := social.SlotOf(id); cut.Cursor != "" && !ok {
-		return cut, social.InvalidField("cursor", "is not one that a page of this list gave as next")
+		return cut, social.InvalidField("cursor", "is not a valid cursor for this list")
 	}
 	return cut, nil
 }
@@ -100,7 +100,7 @@ func Owned[T any](rows store.Rows, f store.Family, owner string, decode func(id 
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			entries, err := rows.Scan(ctx, Of(f, owner, after, false, limit))
 			if err != nil {
-				return nil, fmt.Errorf("read what %s has: %w", owner, err)
+				return nil, fmt.Errorf("read rows of %s: %w", owner, err)
 			}
 			for _, e := range entries {
 				read[Other(e.Key)] = e.Row

@@ -217,7 +217,7 @@ func (m Matter) field() store.FieldValue {
 func decodeMatter(value []byte) (Matter, error) {
 	var rec matterRecord
 	if err := decode(value, &rec, &rec.Version, matterVersion); err != nil {
-		return Matter{}, fmt.Errorf("matter of a delivery: %w", err)
+		return Matter{}, fmt.Errorf("delivery payload: %w", err)
 	}
 	m := Matter{User: rec.User}
 	if rec.Post == "" {

@@ -50,7 +50,7 @@ func Marked(target string, scan func(store.Range) ([]store.Entry, error)) (map[s
 	for after := ""; ; {
 		markers, err := scan(Of(FamilyDiscounted, target, after, false, markersAtOnce))
 		if err != nil {
-			return nil, fmt.Errorf("read what is not counted beside %s: %w", target, err)
+			return nil, fmt.Errorf("read uncounted rows of %s: %w", target, err)
 		}
 		for _, e := range markers {
 			_, counted := SplitWithheld(e.Key)
@@ -71,7 +71,7 @@ func Discounts(ctx context.Context, rows store.Rows, target string) (existing []
 	keys := slices.Collect(maps.Keys(marked))
 	found, err := rows.GetMany(ctx, keys)
 	if err != nil {
-		return nil, fmt.Errorf("read what is not counted beside %s: %w", target, err)
+		return nil, fmt.Errorf("read uncounted rows of %s: %w", target, err)
 	}
 	for i, row := range found {
 		if row.Exists() {

@@ -21,12 +21,12 @@ const (
 // Entity is a part of a text that leads somewhere.
 type Entity struct {
 	Type     Type   `json:"type" enum:"mention,tag,link"`
-	Start    int    `json:"start" doc:"The place in the text of its first character, the @ or # of a mention or hashtag. Characters are code points, and the first is 0."`
-	End      int    `json:"end" doc:"The place after its last character."`
-	User     string `json:"user,omitempty" doc:"Of a mention: the user's id, which stays when the name changes."`
-	Username string `json:"username,omitempty" doc:"Of a mention: the user's present name, which may differ from the text. Absent while it cannot be read."`
-	Tag      string `json:"tag,omitempty" doc:"Of a hashtag: its name without #, normalised for comparison."`
-	URL      string `json:"url,omitempty" doc:"Of a link: where it leads. It begins with http:// or https://, even if the text names no scheme."`
+	Start    int    `json:"start" doc:"The offset of its first character, including the @ or #. Offsets count code points from 0."`
+	End      int    `json:"end" doc:"The offset after its last character."`
+	User     string `json:"user,omitempty" doc:"For a mention: the user's ID, which does not change with the username."`
+	Username string `json:"username,omitempty" doc:"For a mention: the user's current name, which can differ from the text. Absent if it is unavailable."`
+	Tag      string `json:"tag,omitempty" doc:"For a hashtag: its normalized name, without #."`
+	URL      string `json:"url,omitempty" doc:"For a link: its URL. It always starts with http:// or https://, even if the text has no scheme."`
 }
 
 // Bounds of a text. What is beyond them is plain text.

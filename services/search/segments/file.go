@@ -67,7 +67,7 @@ func (l label) verify(dir string) error {
 		return fmt.Errorf("%w: %w", text.ErrDamaged, err) // rebuilding the index gets past a bad sector
 	}
 	if sum.Sum32() != l.Checksum {
-		return fmt.Errorf("%w: %s is not as it was written", text.ErrDamaged, l.Name)
+		return fmt.Errorf("%w: %s fails its checksum", text.ErrDamaged, l.Name)
 	}
 	return nil
 }

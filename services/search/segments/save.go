@@ -215,7 +215,7 @@ func (x *Index) load() (err error) {
 	}
 	var m manifest
 	if len(b) < 4 || binary.BigEndian.Uint32(b) != crc32.ChecksumIEEE(b[4:]) || json.Unmarshal(b[4:], &m) != nil {
-		return fmt.Errorf("%w: the manifest is not as it was written", text.ErrDamaged)
+		return fmt.Errorf("%w: the manifest fails its checksum", text.ErrDamaged)
 	}
 	for _, l := range m.Files {
 		removed := roaring.New()

@@ -55,7 +55,7 @@ func Open(dir string, log *slog.Logger) (*Index, error) {
 			return nil, fmt.Errorf("opening the search index: %w", err)
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
-			log.Warn("the search index cannot be opened and is made anew", "dir", dir, "error", err)
+			log.Warn("could not open the search index; rebuilding it", "dir", dir, "error", err)
 		}
 		if err := x.Empty(); err != nil {
 			return nil, err

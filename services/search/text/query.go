@@ -42,7 +42,7 @@ func ParsePosts(q string, f Filter) (*Query, error) {
 	if f.Tag != "" {
 		tag := social.FoldTag(f.Tag)
 		if tag == "" {
-			return nil, social.InvalidField("tag", "must be letters, digits and underscores, at most %d, not digits alone", social.MaxTag)
+			return nil, social.InvalidField("tag", "must be letters, digits and underscores, not only digits, and at most %d characters", social.MaxTag)
 		}
 		out.filters = append(out.filters, filter{fieldTag, tag})
 	}
@@ -52,7 +52,7 @@ func ParsePosts(q string, f Filter) (*Query, error) {
 		}
 	}
 	if root == nil && len(out.filters) == 0 {
-		return nil, malformed("has no word to look for; name one, or an author or a tag")
+		return nil, malformed("has no word to search for; add one, or set author or tag")
 	}
 	if f.Language != "" {
 		out.filters = append(out.filters, filter{fieldLanguage, strings.ToLower(f.Language)})
@@ -90,7 +90,7 @@ func typed(q string) error {
 	case !utf8.ValidString(q):
 		return malformed("is not valid UTF-8")
 	case strings.TrimSpace(q) == "":
-		return malformed("has no beginning of a name")
+		return malformed("must contain the start of a name")
 	}
 	return nil
 }

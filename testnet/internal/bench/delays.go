@@ -28,7 +28,7 @@ func (b *bench) latency(what string, took []time.Duration) {
 	s := loadgen.Summarise(took)
 	b.report.add(Line{
 		What: what, Value: s.P50.Seconds() * 1000, Unit: "ms", P50: s.P50, P99: s.P99,
-		Note: fmt.Sprintf("max %s, %d of them", loadgen.Short(s.Max), s.Count),
+		Note: fmt.Sprintf("max %s, %d samples", loadgen.Short(s.Max), s.Count),
 	})
 }
 

@@ -124,7 +124,7 @@ func (b *bench) kill(ctx context.Context, victim Node, survivors []Node, w *witn
 				break
 			}
 			if stop := loadgen.Pause(within, askEvery); stop != nil {
-				return 0, fmt.Errorf("node %d still has the killed one for alive after %s: %w", n.Index, time.Since(at).Round(time.Millisecond), stop)
+				return 0, fmt.Errorf("node %d still considers the killed node alive after %s: %w", n.Index, time.Since(at).Round(time.Millisecond), stop)
 			}
 		}
 	}

@@ -240,8 +240,8 @@ func (b *bench) large(ctx context.Context, nodes *endpoint) error {
 	}
 	for i, n := range b.Nodes {
 		more := (float64(most[i]) - float64(before[i])) / (1 << 20)
-		b.report.add(Line{What: fmt.Sprintf("  more memory of node %d meanwhile", n.Index), Value: more, Unit: "MiB",
-			Goal: fmt.Sprintf("<= %d", goalLarge), Met: more <= goalLarge, Note: "without pages of files"})
+		b.report.add(Line{What: fmt.Sprintf("  extra memory used by node %d", n.Index), Value: more, Unit: "MiB",
+			Goal: fmt.Sprintf("<= %d", goalLarge), Met: more <= goalLarge, Note: "excluding page cache"})
 	}
 	return nil
 }
@@ -334,7 +334,7 @@ func (b *bench) small(ctx context.Context, nodes *endpoint) error {
 	b.report.rates(alone)
 	b.report.rates(disturbed)
 	over := float64(disturbed.median().Latency.P99) / float64(alone.median().Latency.P99)
-	b.report.add(Line{What: "  p99, of that without files", Value: over, Unit: "×", Goal: fmt.Sprintf("<= %g", goalDisturbed), Met: over <= goalDisturbed})
+	b.report.add(Line{What: "  p99, relative to no files", Value: over, Unit: "×", Goal: fmt.Sprintf("<= %g", goalDisturbed), Met: over <= goalDisturbed})
 	b.report.add(Line{What: "  files that arrived", Value: arrived, Unit: "1/min", Goal: fmt.Sprintf(">= %d", smallMinute*9/10), Met: arrived >= smallMinute*0.9})
 	return nil
 }

@@ -42,7 +42,7 @@ func (b *bench) idle(ctx context.Context) error {
 		b.report.add(Line{What: fmt.Sprintf("idle CPU of node %d", n.Index), Value: percent, Unit: "% of a core", Note: "over " + idlePeriod.String()})
 		memory := float64(after.resident) / (1 << 20)
 		b.report.add(Line{What: fmt.Sprintf("memory of node %d", n.Index), Value: memory, Unit: "MiB",
-			Note: fmt.Sprintf("resident, after the load; %d of it pages of files", after.files>>20)})
+			Note: fmt.Sprintf("resident, after the load; %d of it page cache", after.files>>20)})
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func machineTimes() procfs.CPUStat {
 func stolen(before, after procfs.CPUStat) Line {
 	wanted := func(t procfs.CPUStat) float64 { return t.User + t.Nice + t.System + t.IRQ + t.SoftIRQ + t.Steal }
 	return Line{
-		What: "CPU time that the machine's host withheld", Unit: "%", Note: "of what was wanted; CPU times grow with it",
+		What: "CPU steal time", Unit: "%", Note: "of the time requested; it inflates CPU times",
 		Value: 100 * (after.Steal - before.Steal) / max(wanted(after)-wanted(before), 1),
 	}
 }

@@ -57,7 +57,7 @@ func doJob(c *conn, token string) error {
 		return err
 	}
 	if len(leased.Items) != 1 {
-		return errors.New("no job came, though there are as many as workers")
+		return errors.New("no job was leased, although there is one for each worker")
 	}
 	body, err := json.Marshal(client.CompleteJob{Lease: leased.Items[0].Lease})
 	if err != nil {
@@ -120,7 +120,7 @@ func (b *bench) wake(ctx context.Context, owner person) error {
 	s := loadgen.Summarise(took)
 	b.report.add(Line{
 		What: "job to a waiting worker", Value: s.P50.Seconds() * 1000, Unit: "ms", P50: s.P50, P99: s.P99,
-		Goal: "p99 < " + goalWake.String(), Met: s.P99 < goalWake, Note: fmt.Sprintf("max %s, %d of them", loadgen.Short(s.Max), s.Count),
+		Goal: "p99 < " + goalWake.String(), Met: s.P99 < goalWake, Note: fmt.Sprintf("max %s, %d samples", loadgen.Short(s.Max), s.Count),
 	})
 	return nil
 }

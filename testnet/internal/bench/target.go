@@ -80,7 +80,7 @@ func (t *target) settled(ctx context.Context) error {
 		for {
 			left, err := pending(ctx, n.URL())
 			if err != nil {
-				return fmt.Errorf("what node %d has to do: %w", n.Index, err)
+				return fmt.Errorf("backlog of node %d: %w", n.Index, err)
 			}
 			if left == 0 {
 				break

@@ -243,13 +243,13 @@ func TestEachWayNotToBeConvergedIsNamed(t *testing.T) {
 		t.Fatalf("equal owners disagree: %v", got)
 	}
 	for want, v := range map[string]views{
-		"different states":  with(func(p *client.Partition) { p.Digest = "e" }),
-		"not caught up":     with(func(p *client.Partition) { p.CaughtUp = false }),
-		"gives no digest":   with(func(p *client.Partition) { p.Digest = "" }),
-		"the same owners":   with(func(p *client.Partition) { p.Owners = []string{"a"} }),
-		"only 1 of 2 nodes": {"a": {whole()}, "b": {}},
-		"b does not answer": {"a": {whole()}},
-		"any partition":     {},
+		"different states":       with(func(p *client.Partition) { p.Digest = "e" }),
+		"not caught up":          with(func(p *client.Partition) { p.CaughtUp = false }),
+		"gives no digest":        with(func(p *client.Partition) { p.Digest = "" }),
+		"disagree on the owners": with(func(p *client.Partition) { p.Owners = []string{"a"} }),
+		"only 1 of 2 nodes":      {"a": {whole()}, "b": {}},
+		"b does not answer":      {"a": {whole()}},
+		"any partition":          {},
 	} {
 		if got := strings.Join(disagreements(v), "; "); !strings.Contains(got, want) {
 			t.Errorf("got %q, want it to name %q", got, want)

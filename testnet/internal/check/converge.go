@@ -56,7 +56,7 @@ func disagreement(seen map[string]client.Partition, nodes int) string {
 			owners = named
 		}
 		if !slices.Equal(owners, named) || len(named) == 0 {
-			return "the nodes do not name the same owners"
+			return "the nodes disagree on the owners"
 		}
 	}
 	for _, owner := range owners {

@@ -38,7 +38,7 @@ const (
 
 // Errors of Open, Create and Find.
 var (
-	ErrLiving     = errors.New("a testnet is running here")
+	ErrLiving     = errors.New("a testnet is already running here")
 	ErrNotRunning = errors.New("no testnet is running here")
 )
 

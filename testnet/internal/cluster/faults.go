@@ -20,7 +20,7 @@ func (s State) ParseGroups(text string) ([][]int, error) {
 				return nil, err
 			}
 			if seen[node.Index] {
-				return nil, fmt.Errorf("cluster: %q names node %d twice", text, node.Index)
+				return nil, fmt.Errorf("cluster: %q lists node %d twice", text, node.Index)
 			}
 			seen[node.Index] = true
 			group = append(group, node.Index)

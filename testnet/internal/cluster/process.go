@@ -60,7 +60,7 @@ const poll = 10 * time.Millisecond
 func (p Process) await(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); p.Alive(); time.Sleep(poll) {
 		if time.Now().After(deadline) {
-			return fmt.Errorf("cluster: process %d still runs", p.PID)
+			return fmt.Errorf("cluster: process %d is still running", p.PID)
 		}
 	}
 	return nil
@@ -129,7 +129,7 @@ func (c *child) awaitReady(ctx context.Context) (ready, error) {
 		select {
 		case <-ticker.C:
 		case <-c.exited:
-			return ready{}, fmt.Errorf("ended before it was ready: %w", ended(c.err))
+			return ready{}, fmt.Errorf("exited before it was ready: %w", ended(c.err))
 		case <-ctx.Done():
 			return ready{}, context.Cause(ctx)
 		}

@@ -70,7 +70,7 @@ func (s State) Find(name string) (Node, error) {
 		}
 	}
 	if len(found) != 1 {
-		return Node{}, fmt.Errorf("cluster: %q names %d nodes: give 1 to %d or the end of an id", name, len(found), len(s.Nodes))
+		return Node{}, fmt.Errorf("cluster: %q matches %d nodes: use 1 to %d or the end of an id", name, len(found), len(s.Nodes))
 	}
 	return found[0], nil
 }

@@ -101,7 +101,7 @@ func Open(path string, limit int, reserved func(string) bool) ([]*Dataset, error
 		sets = append(sets, d)
 	}
 	if len(sets) == 0 {
-		return nil, fmt.Errorf("dataset: %s is or holds neither edges.txt nor posts.ndjson", path)
+		return nil, fmt.Errorf("dataset: found neither edges.txt nor posts.ndjson at %s", path)
 	}
 	return sets, nil
 }

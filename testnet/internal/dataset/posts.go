@@ -16,7 +16,7 @@ const maxLine = 1 << 20
 // maxUsername is the API's bound on a username.
 const maxUsername = 32
 
-var errLateReply = errors.New("reply_to names no earlier line")
+var errLateReply = errors.New("reply_to does not refer to an earlier line")
 
 // readPosts reads a conversation, one JSON object a line: id, author, text and optionally
 // reply_to, the id of an earlier line. The author of a reply follows the author of the

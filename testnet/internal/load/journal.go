@@ -103,7 +103,7 @@ func (j *Journal) resume(head Header) error {
 		return j.append(head)
 	}
 	if done.Fingerprint != head.Fingerprint {
-		return fmt.Errorf("this testnet holds other data of the kind (%s, limit %d): load it into a fresh one", done.Source, done.Limit)
+		return fmt.Errorf("this testnet already holds a different dataset of this kind (%s, limit %d): load it into a new testnet", done.Source, done.Limit)
 	}
 	return nil
 }

@@ -71,9 +71,9 @@ func (p *Player) act(ctx context.Context, user, what string, allowed bool, call 
 	case err != nil && status == 0 || status >= http.StatusInternalServerError:
 		return fmt.Errorf("%s: %w", what, err)
 	case err != nil && allowed:
-		return fmt.Errorf("%s: the model does it, the cluster says %w", what, err)
+		return fmt.Errorf("%s: the model accepts it, but the cluster returns %w", what, err)
 	case err == nil && !allowed:
-		return fmt.Errorf("%s: the cluster does it, the model refuses", what)
+		return fmt.Errorf("%s: the cluster accepts it, but the model rejects it", what)
 	case err != nil:
 		p.Refused++
 	default:

@@ -293,13 +293,13 @@ func (j judge) post(id string, f *Fate) {
 		j.fault(Lost, id, "%s", wrong)
 	}
 	if j.said.Left[id] && !f.Stands {
-		j.fault(Resurrected, id, "the post was deleted, and its sound is there")
+		j.fault(Resurrected, id, "the post was deleted, but its audio file still exists")
 	}
 	switch {
 	case listed && !f.Stands:
-		j.fault(Resurrected, id, "the post was deleted and stands")
+		j.fault(Resurrected, id, "the post was deleted, but still exists")
 	case !listed && !f.Gone:
-		j.fault(Lost, id, "the post is not there")
+		j.fault(Lost, id, "the post is missing")
 	case listed && !slices.Contains(f.Texts, text):
 		j.fault(Lost, id, "it says %q; acknowledged or possible is %q", text, f.Texts)
 	case f.Excused && (!listed || text != f.Texts[0]):
@@ -311,14 +311,14 @@ func (j judge) follows() {
 	for id, f := range j.user.Follows {
 		switch following := j.said.Follows[id]; {
 		case following && !f.Stands:
-			j.fault(Resurrected, id, "follows whom they unfollowed")
+			j.fault(Resurrected, id, "still follows an account that they unfollowed")
 		case !following && !f.Gone:
-			j.fault(Lost, id, "does not follow whom they followed")
+			j.fault(Lost, id, "does not follow an account that they followed")
 		}
 	}
 	for id := range j.said.Follows {
 		if j.user.Follows[id] == nil {
-			j.fault(Strange, id, "follows whom they never asked to")
+			j.fault(Strange, id, "follows an account that they never followed")
 		}
 	}
 }
@@ -357,7 +357,7 @@ func (j judge) agrees(other Answers) {
 	compare(differ, j.said.Posts, other.Posts)
 	compare(differ, j.said.Follows, other.Follows)
 	for thing := range differ {
-		j.fault(Divided, thing, "node %d answers otherwise", other.Node)
+		j.fault(Divided, thing, "node %d gives a different answer", other.Node)
 	}
 }
 

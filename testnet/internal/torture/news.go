@@ -221,5 +221,5 @@ func (u *upgrade) whole(ctx context.Context) {
 			}
 		}
 	}
-	u.say("of what was used of the later build beside the earlier, %d things were looked for on every node; %d were refused", len(u.news.expected), u.news.refused)
+	u.say("checked %d uses of new features on every node of the mixed cluster; %d were rejected", len(u.news.expected), u.news.refused)
 }

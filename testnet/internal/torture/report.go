@@ -120,12 +120,12 @@ func (r *Report) Print(w io.Writer) error {
 	line("faults injected", "%s", counted(r.Injected))
 	line("writes acknowledged", "%d (%s)", r.Acknowledged, copies(r.Copies))
 	if v := r.Verdict; v != nil {
-		line("  of these excused", "%d, whose disks were lost within what their copies say; %d things are as if lost", r.Excused, v.ExcusedLost)
+		line("  of these excused", "%d, whose disks were all lost, as their copy count allows; %d items are affected", r.Excused, v.ExcusedLost)
 		line("lost", "%d of %d posts, %d follows and %d jobs", r.count(people.Lost), v.Posts, v.Follows, r.Jobs)
 		line("resurrected", "%d", r.count(people.Resurrected))
-		line("sessions gone back", "%d; stuck %d", r.count(people.Backwards), r.count(people.Stuck))
+		line("stale session reads", "%d; stuck %d", r.count(people.Backwards), r.count(people.Stuck))
 		line("other wrong answers", "%d divided, %d strange, %d late; %d answers compared", r.count(people.Divided), r.count(people.Strange), r.count(people.Late), v.Answers)
-		line("posts made twice", "%d, by retries under one key on both sides of a cut", v.Twice)
+		line("duplicate posts", "%d, from retries with one key on both sides of a split", v.Twice)
 	}
 	line("uncertain", "%d writes", r.Uncertain)
 	line("time to converge", "%s", settled(r.Settled))
@@ -152,7 +152,7 @@ func (r *Report) Print(w io.Writer) error {
 	case !r.OK():
 		verdict = "FAILED"
 	case r.Verdict == nil:
-		verdict = "none: the run was cut short before all was healed and compared"
+		verdict = "none: the run was interrupted before the cluster was healed and compared"
 	}
 	fmt.Fprintf(t, "verdict: %s\n", verdict)
 	return t.Flush()

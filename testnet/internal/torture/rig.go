@@ -63,7 +63,7 @@ func (r *rig) exited(index int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.expected[index] {
-		r.ended = append(r.ended, fmt.Sprintf("node %d ended by itself: %v", index, err))
+		r.ended = append(r.ended, fmt.Sprintf("node %d exited unexpectedly: %v", index, err))
 	}
 }
 
@@ -261,7 +261,7 @@ func (r *rig) atAnother(than int, do func(*client.Client) error) error {
 			return r.as(t.Index, do)
 		}
 	}
-	return errors.New("no other node is well")
+	return errors.New("no other node is healthy")
 }
 
 // as calls do with an operator's client for a node.

@@ -211,7 +211,7 @@ func (r *run) settle(ctx context.Context, last bool) error {
 	}
 	took := time.Since(mended)
 	r.report.Settled = append(r.report.Settled, took)
-	r.say("settled: %s to end the faults, %s until all owners held the same", mended.Sub(begun).Round(time.Millisecond), took.Round(time.Millisecond))
+	r.say("settled: %s to end the faults, %s until all owners converged", mended.Sub(begun).Round(time.Millisecond), took.Round(time.Millisecond))
 	if last && r.owing {
 		if err := r.rig.drain(ctx); err != nil {
 			return err

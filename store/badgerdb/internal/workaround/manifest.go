@@ -55,7 +55,7 @@ func readManifest(dir string) (manifest, error) {
 	// Each record is synced before the next is written, so only the last can be torn.
 	for at := m.end; at < len(b); at++ {
 		if body, ok := manifestRecord(b[at:]); ok && len(body) > 0 {
-			return manifest{}, fmt.Errorf("%s: the record at byte %d is not as it was written, and others follow it", badger.ManifestFilename, m.end)
+			return manifest{}, fmt.Errorf("%s: the record at byte %d is corrupt, and other records follow it", badger.ManifestFilename, m.end)
 		}
 	}
 	m.torn = m.end < len(b)

@@ -152,7 +152,7 @@ func verifyLog(b []byte, newest bool) (last uint64, err error) {
 	}
 	beyond := finished(b[at:])
 	if len(beyond) > 1 || len(beyond) == 1 && last > 0 && beyond[0] > last+1 || !newest && len(bytes.TrimLeft(b[at:], "\x00")) > 0 {
-		return 0, fmt.Errorf("the entry at byte %d is not as it was written, and transactions follow it", at)
+		return 0, fmt.Errorf("the entry at byte %d is corrupt, and transactions follow it", at)
 	}
 	return last, nil
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrCorrupt is the error for a file whose content has changed.
-var ErrCorrupt = errors.New("it is not as it was written")
+var ErrCorrupt = errors.New("it is corrupt")
 
 // IsDamage reports whether an error of reading or checking a file is about its content. An error of
 // the operating system, such as a lack of descriptors or a failed read, says nothing about that.
