@@ -20,6 +20,7 @@ require (
 	github.com/gen2brain/heic v0.4.5 // reads HEIC, without C; it embeds libheif and libde265, which are under the LGPL
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // JSON with times of one length, and lists that are never null
 	github.com/gofiber/fiber/v3 v3.5.0 // the HTTP server that versitygw is written for
+	github.com/golang-jwt/jwt/v5 v5.3.1 // the signatures that identify the cluster to push services
 	github.com/gomodule/redigo v1.9.3 // Redis, which the benchmark compares with
 	github.com/hashicorp/go-msgpack/v2 v2.1.5 // memberlist's own encoding, to refuse what would harm it
 	github.com/hashicorp/memberlist v0.7.0 // who is alive (SWIM)
@@ -202,7 +203,6 @@ require (
 	github.com/go-ldap/ldap/v3 v3.4.14 // indirect
 	github.com/gofiber/schema v1.8.4 // indirect
 	github.com/gofiber/utils/v2 v2.4.2 // indirect
-	github.com/golang-jwt/jwt/v5 v5.3.1 // indirect
 	github.com/hashicorp/go-cleanhttp v0.5.2 // indirect
 	github.com/hashicorp/go-retryablehttp v0.7.8 // indirect
 	github.com/hashicorp/go-rootcerts v1.0.2 // indirect

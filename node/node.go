@@ -189,6 +189,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(func(ctx context.Context) { moderators.Recount(ctx, n.upgrading) }))
 	later := n.startOwnJobs(broker, texts, archives, moderators)
+	pushes, err := n.startPush(broker, accounts, inbox)
+	if err != nil {
+		return err
+	}
 	feed, err := n.startChanges(metrics)
 	if err != nil {
 		return err
@@ -248,7 +252,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		OAuth: oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now}),
 		Users: accounts, Graph: relations, Posts: texts, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: kept,
 		Notifications: inbox, Search: finder, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: later,
-		Filters: screens, Conversations: talks, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
+		Filters: screens, Conversations: talks, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
 	})
 	if err != nil {
 		return err

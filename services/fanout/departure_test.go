@@ -97,6 +97,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	w.post(ann, social.NewPost{Text: "which?", Quote: bobs, Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(time.Hour)}})
 	w.must(w.posts.MuteThread(ctx, ann, bobs))
 	w.write(schema.Marking(schema.HomeMarker(ann.User), []byte(bobs), 1), store.Mutation{Key: schema.FilterPart(ann.User, notice.ID, notice.ID), Op: store.Put, Fields: []store.FieldValue{schema.Text(schema.FieldFilterPart, "{}")}})
+	w.write(store.Mutation{Key: schema.Push(ann.User, notice.ID), Op: store.Put, Value: schema.Document(schema.PushRecord{})})
 	for _, k := range []store.Key{schema.Edited(bob.User, post), schema.PollEnded(bob.User, post)} {
 		w.write(store.Mutation{Key: k, Op: store.Put, Value: schema.EncodeCause(schema.Cause{At: 1, By: ann.User})})
 	}

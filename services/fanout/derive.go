@@ -88,6 +88,8 @@ func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) erro
 		return d.edit(ctx, owner, other, row)
 	case schema.FamilyRepost:
 		return d.repostArrived(ctx, store.Entry{Key: k, Row: row})
+	case schema.FamilyRevoked, schema.FamilyPush:
+		return d.revoked(ctx, owner, other)
 	case schema.FamilyEdited:
 		return d.endWith(ctx, k, schema.Reposted(owner, other))
 	case schema.FamilyVoted:

@@ -86,6 +86,9 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 	if err == nil {
 		err = d.hook(ctx, user, string(told.Kind), id)
 	}
+	if err == nil && cause.At >= rows[1].Time() { // not restored
+		err = d.push(ctx, user, told.Kind, id)
+	}
 	if err == nil && looks(id) {
 		d.inboxes[user] = true
 	}

@@ -34,38 +34,48 @@ func (s *Service) List(ctx context.Context, who social.Identity) ([]social.Conte
 
 // Get returns one of who's filters, or NotFound.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.ContentFilter, error) {
+	return s.Find(ctx, who, func(f social.ContentFilter) bool { return f.ID == id })
+}
+
+// Find returns the first of who's filters that is wanted, or NotFound.
+func (s *Service) Find(ctx context.Context, who social.Identity, wanted func(social.ContentFilter) bool) (social.ContentFilter, error) {
 	return schema.Confirm(ctx, func(ctx context.Context) (social.ContentFilter, error) {
 		stored, err := s.read(ctx, who)
-		if err != nil {
-			return social.ContentFilter{}, err
+		if at := slices.IndexFunc(stored.All, wanted); err == nil && at >= 0 {
+			return stored.All[at], nil
 		}
-		return find(stored, id)
+		return social.ContentFilter{}, cmp.Or[error](err, errNoFilter)
 	})
 }
 
 // Create adds a filter. It fails with Conflict if who has too many.
 func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewContentFilter) (social.ContentFilter, error) {
-	once := schema.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "filter", Key: n.Key}
+	return s.CreateWith(ctx, who, n.Key, func(f *social.ContentFilter) error {
+		f.Title, f.Contexts, f.Action, f.Keywords, f.Posts = n.Title, n.Contexts, cmp.Or(n.Action, f.Action), n.Keywords, n.Posts
+		return s.Apply(f, social.ContentFilterPatch{ExpiresIn: &n.ExpiresIn})
+	})
+}
+
+// CreateWith is Create for the filter that edit makes of an empty one that warns. Key, when not empty, is
+// the Idempotency-Key.
+func (s *Service) CreateWith(ctx context.Context, who social.Identity, key string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
+	once := schema.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "filter", Key: key}
 	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.ContentFilter, error) {
 		return s.Get(ctx, who, id)
-	}, func(remember schema.Remember) (social.ContentFilter, error) {
-		var f social.ContentFilter
-		err := s.Apply(&f, social.ContentFilterPatch{
-			Title: &n.Title, Contexts: &n.Contexts, Action: new(cmp.Or(n.Action, social.FilterWarn)), ExpiresIn: &n.ExpiresIn, Keywords: &n.Keywords, Posts: &n.Posts,
-		})
-		if err != nil {
+	}, func(remember schema.Remember) (f social.ContentFilter, _ error) {
+		f.ID, f.Action = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now()), social.FilterWarn
+		if err := edit(&f); err != nil {
 			return f, err
 		}
 		stored, err := s.latest(ctx, who)
 		if err != nil {
 			return f, err
 		}
-		f.ID = social.OrderedID(uint16(schema.User(who.User).Slot), s.Now())
 		return s.save(ctx, who, stored, social.ContentFilter{}, f, remember)
 	})
 }
 
-// Import adds a filter from an export, unless who has one with its title.
+// Import adds a filter from an export, unless who has one with its title and keywords.
 func (s *Service) Import(ctx context.Context, who social.Identity, f social.ContentFilter) error {
 	stored, err := s.latest(ctx, who)
 	if err != nil {
@@ -185,11 +195,13 @@ func (s *Service) latest(ctx context.Context, who social.Identity) (schema.Filte
 	return stored, err
 }
 
+var errNoFilter = social.Errorf(social.NotFound, "you have no such filter")
+
 func find(stored schema.Filters, id string) (social.ContentFilter, error) {
 	for _, f := range stored.All {
 		if f.ID == id {
 			return f, nil
 		}
 	}
-	return social.ContentFilter{}, social.Errorf(social.NotFound, "you have no filter %.40q", id)
+	return social.ContentFilter{}, errNoFilter
 }

@@ -19,6 +19,8 @@ const (
 	ownLease = 15 * time.Second
 	// ownWorkers is how many jobs of one kind a node does at once.
 	ownWorkers = 2
+	// pushWorkers is the same for push messages, which are many, and mostly wait for other servers.
+	pushWorkers = 16
 )
 
 // Work does a job that the cluster has taken on for an account, and returns its result. It may be
@@ -97,7 +99,11 @@ func (s *Service) Serve(ctx context.Context, b *Broker, works map[string]Work) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	for name, work := range works {
-		for range ownWorkers {
+		count := ownWorkers
+		if name == social.PushQueue {
+			count = pushWorkers
+		}
+		for range count {
 			workers.Go(func() { worker{s, b, name, work}.run(ctx) })
 		}
 	}

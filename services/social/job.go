@@ -112,6 +112,7 @@ const (
 	HeldQueue    = OwnQueues + "held" // posts that wait for a moderator
 	ExportsQueue = OwnQueues + "exports"
 	ImportsQueue = OwnQueues + "imports"
+	PushQueue    = OwnQueues + "push"
 	MailQueue    = OwnQueues + "mail" // belongs to Operators, so no account sees it
 )
 

@@ -14,7 +14,7 @@ import (
 
 // check validates a webhook of who that is to be written, and sets its events in order.
 func (s *Service) check(who social.Identity, h *social.Webhook, events []string) error {
-	if err := s.checkURL(h.URL); err != nil {
+	if err := CheckURL("url", h.URL, s.cfg.Permitted); err != nil {
 		return err
 	}
 	if !utf8.ValidString(h.Description) || strings.ContainsFunc(h.Description, unicode.IsControl) {
@@ -28,10 +28,11 @@ func (s *Service) check(who social.Identity, h *social.Webhook, events []string)
 	return err
 }
 
-// checkURL refuses URLs to which nothing can or may be sent. Names are resolved and
+// CheckURL refuses URLs to which nothing can or may be sent. Names are resolved and
 // checked only when something is sent, since their addresses can change.
-func (s *Service) checkURL(text string) error {
-	refuse := func(format string, args ...any) error { return social.InvalidField("url", format, args...) }
+// The error names field. Permitted may be nil, which permits all addresses.
+func CheckURL(field, text string, permitted func(netip.Addr) bool) error {
+	refuse := func(format string, args ...any) error { return social.InvalidField(field, format, args...) }
 	if len(text) > social.MaxWebhookURL {
 		return refuse("must have at most %d bytes", social.MaxWebhookURL)
 	}
@@ -53,17 +54,17 @@ func (s *Service) checkURL(text string) error {
 			return refuse("must have a port from 1 to 65535")
 		}
 	}
-	return s.checkHost(strings.ToLower(strings.TrimSuffix(u.Hostname(), ".")))
+	return checkHost(field, strings.ToLower(strings.TrimSuffix(u.Hostname(), ".")), permitted)
 }
 
-func (s *Service) checkHost(host string) error {
-	if s.cfg.Permitted == nil {
+func checkHost(field, host string, permitted func(netip.Addr) bool) error {
+	if permitted == nil {
 		return nil
 	}
 	addr, err := netip.ParseAddr(host)
 	local := host == "localhost" || strings.HasSuffix(host, ".localhost")
-	if local || err == nil && !s.cfg.Permitted(addr) {
-		return social.InvalidField("url", "must point to a public host, unless the operator sets webhook-allow-private")
+	if local || err == nil && !permitted(addr) {
+		return social.InvalidField(field, "must point to a public host, unless the operator sets webhook-allow-private")
 	}
 	return nil
 }

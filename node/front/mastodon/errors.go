@@ -14,7 +14,7 @@ import (
 var paramNames = map[string]string{
 	"media": "media_ids", "reply_to": "in_reply_to_id", "quote": "quoted_status_id", "content_warning": "spoiler_text",
 	"publish_at": "scheduled_at", "poll.ends_at": "poll[expires_in]", "poll.options": "poll[options]", "bio": "note",
-	"fields": "fields_attributes", "cursor": "max_id", "text": "status", "invite": "invite_code",
+	"fields": "fields_attributes", "cursor": "max_id", "text": "status", "invite": "invite_code", "contexts": "context", "action": "filter_action",
 }
 
 // WriteError implements gateway.Front.

@@ -173,6 +173,7 @@ func (c *call) instanceV2(about community) (any, error) {
 	contact, err := c.contact(about)
 	site, configuration := c.site(), c.f.limits()
 	configuration["urls"] = object{"streaming": c.streamingURL(), "about": c.base + "/#/about"}
+	configuration["vapid"] = object{"public_key": c.f.Push.PublicKey()}
 	configuration["translation"] = object{"enabled": false}
 	return object{
 		"domain": site.Host, "title": about.Name, "description": about.summary(), "languages": languages,

@@ -29,6 +29,7 @@ import (
 	"grapevine/services/platform/cache"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/posts"
+	"grapevine/services/push"
 	"grapevine/services/search"
 	"grapevine/services/social"
 	"grapevine/services/timeline"
@@ -58,6 +59,7 @@ type Config struct {
 	Timelines     *timeline.Service
 	Lists         *lists.Service
 	Notifications *notify.Service
+	Push          *push.Service
 	Search        *search.Service
 	Trends        *trends.Service
 	Moderation    *moderation.Service
@@ -120,6 +122,13 @@ func (f *Front) routes() {
 	f.unsupportedRoutes()
 
 	f.timelineRoutes()
+
+	f.notificationRoutes()
+	f.markerRoutes()
+	f.conversationRoutes()
+	f.filterRoutes()
+	f.threadMuteRoutes()
+	f.pushRoutes()
 
 	f.instanceRoutes()
 	f.tagRoutes()

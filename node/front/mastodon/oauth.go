@@ -43,7 +43,8 @@ type registeredApp struct {
 
 func (f *Front) renderApp(app oauth.App) registeredApp {
 	return registeredApp{
-		ID: app.ID, Name: app.Name, Website: nullable(app.Website), Scopes: app.Scopes.List(),
+		VapidKey: f.Push.PublicKey(),
+		ID:       app.ID, Name: app.Name, Website: nullable(app.Website), Scopes: app.Scopes.List(),
 		RedirectURI: strings.Join(app.RedirectURIs, "\n"), RedirectURIs: app.RedirectURIs,
 	}
 }

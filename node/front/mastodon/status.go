@@ -12,37 +12,38 @@ import (
 
 // status is Mastodon's Status.
 type status struct {
-	ID                 string        `json:"id"`
-	CreatedAt          time.Time     `json:"created_at"`
-	EditedAt           *time.Time    `json:"edited_at"`
-	InReplyToID        *string       `json:"in_reply_to_id"`
-	InReplyToAccountID *string       `json:"in_reply_to_account_id"`
-	Sensitive          bool          `json:"sensitive"`
-	SpoilerText        string        `json:"spoiler_text"`
-	Visibility         string        `json:"visibility"`
-	Language           *string       `json:"language"`
-	URI                string        `json:"uri"`
-	URL                string        `json:"url"`
-	RepliesCount       int           `json:"replies_count"`
-	ReblogsCount       int           `json:"reblogs_count"`
-	FavouritesCount    int           `json:"favourites_count"`
-	Favourited         bool          `json:"favourited"`
-	Reblogged          bool          `json:"reblogged"`
-	Bookmarked         bool          `json:"bookmarked"`
-	Muted              bool          `json:"muted"`
-	Pinned             bool          `json:"pinned"`
-	Content            string        `json:"content"`
-	Text               *string       `json:"text,omitzero"` // only in the reply to a deletion
-	Reblog             *status       `json:"reblog"`
-	Account            *account      `json:"account"`
-	MediaAttachments   []attachment  `json:"media_attachments"`
-	Mentions           []mention     `json:"mentions"`
-	Tags               []statusTag   `json:"tags"`
-	Emojis             none          `json:"emojis"`
-	Card               *struct{}     `json:"card"`
-	Poll               *poll         `json:"poll"`
-	Quote              *quote        `json:"quote"`
-	QuoteApproval      quoteApproval `json:"quote_approval"`
+	ID                 string         `json:"id"`
+	CreatedAt          time.Time      `json:"created_at"`
+	EditedAt           *time.Time     `json:"edited_at"`
+	InReplyToID        *string        `json:"in_reply_to_id"`
+	InReplyToAccountID *string        `json:"in_reply_to_account_id"`
+	Sensitive          bool           `json:"sensitive"`
+	SpoilerText        string         `json:"spoiler_text"`
+	Visibility         string         `json:"visibility"`
+	Language           *string        `json:"language"`
+	URI                string         `json:"uri"`
+	URL                string         `json:"url"`
+	RepliesCount       int            `json:"replies_count"`
+	ReblogsCount       int            `json:"reblogs_count"`
+	FavouritesCount    int            `json:"favourites_count"`
+	Favourited         bool           `json:"favourited"`
+	Reblogged          bool           `json:"reblogged"`
+	Bookmarked         bool           `json:"bookmarked"`
+	Muted              bool           `json:"muted"`
+	Filtered           []filterResult `json:"filtered"`
+	Pinned             bool           `json:"pinned"`
+	Content            string         `json:"content"`
+	Text               *string        `json:"text,omitzero"` // only in the reply to a deletion
+	Reblog             *status        `json:"reblog"`
+	Account            *account       `json:"account"`
+	MediaAttachments   []attachment   `json:"media_attachments"`
+	Mentions           []mention      `json:"mentions"`
+	Tags               []statusTag    `json:"tags"`
+	Emojis             none           `json:"emojis"`
+	Card               *struct{}      `json:"card"`
+	Poll               *poll          `json:"poll"`
+	Quote              *quote         `json:"quote"`
+	QuoteApproval      quoteApproval  `json:"quote_approval"`
 }
 
 type mention struct {
@@ -156,8 +157,9 @@ func (c *call) renderStatus(p *social.Post, people map[string]*account) *status 
 	if n := p.Counts; n != nil {
 		s.RepliesCount, s.ReblogsCount, s.FavouritesCount = n.Replies, n.Reposts, n.Likes
 	}
+	s.Filtered = filterResults(p.Filtered)
 	if v := p.Viewer; v != nil {
-		s.Favourited, s.Reblogged, s.Bookmarked = v.Liked, v.Reposted, v.Bookmarked
+		s.Favourited, s.Reblogged, s.Bookmarked, s.Muted = v.Liked, v.Reposted, v.Bookmarked, v.Muted
 		// Counts follow by fan-out, and must not contradict what the viewer just did.
 		s.FavouritesCount, s.ReblogsCount = max(s.FavouritesCount, recount(0, false, v.Liked)), max(s.ReblogsCount, recount(0, false, v.Reposted))
 	}
@@ -170,7 +172,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]*account) *status 
 		if s.Reblog = c.renderStatus(p.Reposted, people); s.Reblog == nil {
 			return nil
 		}
-		s.Favourited, s.Reblogged, s.Bookmarked = s.Reblog.Favourited, s.Reblog.Reblogged, s.Reblog.Bookmarked
+		s.Favourited, s.Reblogged, s.Bookmarked, s.Muted = s.Reblog.Favourited, s.Reblog.Reblogged, s.Reblog.Bookmarked, s.Reblog.Muted
 	}
 	return s
 }

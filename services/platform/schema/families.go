@@ -123,6 +123,7 @@ const (
 	FamilyEdited        store.Family = 134
 	FamilyPollDeadline  store.Family = 135
 	FamilyPollEnded     store.Family = 136
+	FamilyPush          store.Family = 137
 
 	// Backups.
 	FamilyRestored store.Family = 120
@@ -231,6 +232,9 @@ var kinds = [256]Kind{
 	FamilyContentFilter: {"filters", "user/filter/part", source, withAccount, leader, imported, private, 4},
 	FamilyMutedThread:   {"muted threads", "user/thread", source, withAccount, leader, imported, private, 4},
 	FamilyHomeMarker:    {"home marker", "user/timeline", source, withAccount, leader, stays, private, 4},
+
+	// Web Push.
+	FamilyPush: {"push subscriptions", "user/token", source, withAccount, leader, stays, private, 4},
 
 	// Quotes, edits and the ends of polls, as causes of notifications. A deadline lies in the slot of its post.
 	FamilyQuote:        {"quotes", "post/quote", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 4},

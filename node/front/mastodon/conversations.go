@@ -1,0 +1,98 @@
+package mastodon
+
+import (
+	"slices"
+	"strings"
+
+	"grapevine/services/social"
+)
+
+// conversation is Mastodon's Conversation.
+type conversation struct {
+	ID         string     `json:"id"`
+	Unread     bool       `json:"unread"`
+	Accounts   []*account `json:"accounts"`
+	LastStatus *status    `json:"last_status"`
+}
+
+// talk is a conversation as the service returns it.
+type talk = social.Conversation[*social.Post]
+
+func (f *Front) conversationRoutes() {
+	f.handle("GET /api/v1/conversations", member, "read:statuses", func(c *call) (any, error) {
+		page, err := pageByID(c, statusPage, func(t talk) string { return t.LastPost.ID }, c.fetchConversations)
+		if err != nil {
+			return nil, err
+		}
+		return c.conversations(page)
+	})
+	f.handle("POST /api/v1/conversations/{id}/read", member, "write:conversations", func(c *call) (any, error) {
+		if err := f.Conversations.Read(c.ctx, c.who, c.id(), ""); err != nil {
+			return nil, err
+		}
+		return c.conversation(c.id())
+	})
+	f.handle("POST /api/v1/conversations/{id}/unread", member, "write:conversations", func(c *call) (any, error) {
+		if err := f.Conversations.MarkUnread(c.ctx, c.who, c.id()); err != nil {
+			return nil, err
+		}
+		return c.conversation(c.id())
+	})
+	f.handle("DELETE /api/v1/conversations/{id}", member, "write:conversations", func(c *call) (any, error) {
+		return nil, f.Conversations.Hide(c.ctx, c.who, c.id())
+	})
+}
+
+// fetchConversations adds the cursor for newer items to the service's list, which only pages downwards.
+func (c *call) fetchConversations(cut social.Cut) (social.Page[talk], error) {
+	above, newer := strings.CutPrefix(cut.Cursor, newerCursor)
+	if !newer {
+		return c.f.Conversations.List(c.ctx, c.who, cut)
+	}
+	var found []talk
+	for next := ""; ; {
+		page, err := c.f.Conversations.List(c.ctx, c.who, social.Cut{Limit: social.MaxPage, Cursor: next})
+		found = append(found, slices.DeleteFunc(page.Items, func(t talk) bool { return t.LastPost.ID <= above })...)
+		if next = page.Next; err != nil || next <= above {
+			return social.Page[talk]{Items: found[max(len(found)-cut.Limit, 0):], Next: above}, err
+		}
+	}
+}
+
+// conversation renders the conversation with an id, or returns NotFound.
+func (c *call) conversation(id string) (*conversation, error) {
+	t, err := c.f.Conversations.Get(c.ctx, c.who, id)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.conversations([]talk{t})
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// conversations renders conversations in their order.
+func (c *call) conversations(talks []talk) ([]*conversation, error) {
+	var ids []string
+	for _, t := range talks {
+		ids = appendPeople(ids, t.LastPost) // these are all its people
+	}
+	people, err := c.accountsByID(ids)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*conversation, len(talks))
+	for i, t := range talks {
+		all[i] = &conversation{ID: t.ID, Unread: t.Unread, LastStatus: c.renderStatus(t.LastPost, people)}
+		for _, u := range t.People {
+			if a := people[u.ID]; a != nil {
+				all[i].Accounts = append(all[i].Accounts, a)
+			}
+		}
+		if len(all[i].Accounts) == 0 && people[c.who.User] != nil { // apps expect at least one
+			all[i].Accounts = []*account{people[c.who.User]}
+		}
+	}
+	return all, nil
+}

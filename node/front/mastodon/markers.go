@@ -1,0 +1,56 @@
+package mastodon
+
+import (
+	"slices"
+
+	"grapevine/services/social"
+)
+
+func (f *Front) markerRoutes() {
+	f.handle("GET /api/v1/markers", member, "read:statuses", (*call).markers)
+	f.handle("POST /api/v1/markers", member, "write:statuses", (*call).setMarkers)
+}
+
+// markers returns the markers of the timelines that the request names. A social.Marker has the
+// members of Mastodon's Marker.
+func (c *call) markers() (any, error) {
+	var in struct {
+		Timelines []string `param:"timeline"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	all, err := c.f.Notifications.Markers(c.ctx, c.who)
+	if !slices.Contains(in.Timelines, social.HomeMarker) {
+		all.Home = nil
+	}
+	if !slices.Contains(in.Timelines, social.NotificationsMarker) {
+		all.Notifications = nil
+	}
+	return all, err
+}
+
+func (c *call) setMarkers() (any, error) {
+	type position struct {
+		ID string `param:"last_read_id"`
+	}
+	var in struct {
+		Home          position `param:"home"`
+		Notifications position `param:"notifications"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	set := map[string]social.Marker{}
+	for _, to := range [][2]string{{social.HomeMarker, in.Home.ID}, {social.NotificationsMarker, c.notificationID(in.Notifications.ID, true)}} {
+		if to[1] == "" {
+			continue
+		}
+		m, err := c.f.Notifications.Mark(c.ctx, c.who, to[0], to[1])
+		if err != nil {
+			return nil, err
+		}
+		set[to[0]] = m
+	}
+	return set, nil
+}

@@ -1,0 +1,178 @@
+package mastodon
+
+import (
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"grapevine/services/social"
+)
+
+// groupedNotifications is Mastodon's GroupedNotificationsResults.
+type groupedNotifications struct {
+	Accounts []*account          `json:"accounts"`
+	Partial  none                `json:"partial_accounts"` // all accounts are complete
+	Statuses []*status           `json:"statuses"`
+	Groups   []notificationGroup `json:"notification_groups"`
+}
+
+// notificationGroup is Mastodon's NotificationGroup. A group is never split over pages: it stands at
+// the place of its newest notification, which is both of its page bounds.
+type notificationGroup struct {
+	Key        string    `json:"group_key"`
+	Count      int       `json:"notifications_count"`
+	Type       string    `json:"type"`
+	MostRecent uint64    `json:"most_recent_notification_id"`
+	PageMinID  string    `json:"page_min_id"`
+	PageMaxID  string    `json:"page_max_id"`
+	Latest     time.Time `json:"latest_page_notification_at"`
+	AccountIDs []string  `json:"sample_account_ids"`
+	StatusID   string    `json:"status_id,omitzero"`
+}
+
+// ungrouped begins the group key of a notification that stands alone. Its id follows.
+const ungrouped = "ungrouped-"
+
+// groupKey returns a key that needs no escaping in a path.
+func groupKey(e inboxItem) string {
+	if e.GroupKey == "" {
+		return ungrouped + e.ID
+	}
+	return strings.Replace(e.GroupKey, ":", "-", 1)
+}
+
+// group returns the service's key for the group that the path names or, if that is a single
+// notification, its id.
+func (c *call) group() (key, id string) {
+	if id, alone := strings.CutPrefix(c.id(), ungrouped); alone {
+		return "", id
+	}
+	return strings.Replace(c.id(), "-", ":", 1), ""
+}
+
+func (f *Front) notificationGroupRoutes() {
+	f.handle("GET /api/v2/notifications", member, "read:notifications", func(c *call) (any, error) {
+		q, err := c.notificationQuery(true)
+		if err != nil {
+			return nil, err
+		}
+		page, err := c.findNotifications(q)
+		if err != nil {
+			return nil, err
+		}
+		for i, e := range page {
+			if !slices.Contains(q.Grouped, e.Kind) {
+				page[i].GroupKey = ""
+			}
+		}
+		return c.notificationGroups(page)
+	})
+	f.handle("GET /api/v2/notifications/unread_count", member, "read:notifications", func(c *call) (any, error) { return c.unreadCount(true) })
+	f.handle("GET /api/v2/notifications/{id}", member, "read:notifications", func(c *call) (any, error) {
+		found, err := c.findGroup(social.NotificationKinds())
+		if err != nil {
+			return nil, err
+		}
+		if len(found) == 0 {
+			return nil, social.Errorf(social.NotFound, "you have no group of notifications %.60q", c.id())
+		}
+		return c.notificationGroups(found)
+	})
+	f.handle("GET /api/v2/notifications/{id}/accounts", member, "read:notifications", func(c *call) (any, error) {
+		found, err := c.findGroup(nil)
+		if err != nil {
+			return nil, err
+		}
+		actors := make([]social.User, len(found))
+		for i, e := range found {
+			actors[i] = e.Actors[0]
+		}
+		return c.accounts(actors)
+	})
+	f.handle("POST /api/v2/notifications/{id}/dismiss", member, "write:notifications", func(c *call) (any, error) {
+		key, id := c.group()
+		if key == "" {
+			return nil, f.Notifications.Dismiss(c.ctx, c.who, id)
+		}
+		return nil, f.Notifications.Clear(c.ctx, c.who, key)
+	})
+}
+
+// findGroup returns the notifications of the group that the path names, combined if their kind is in grouped.
+func (c *call) findGroup(grouped []social.NotificationKind) ([]inboxItem, error) {
+	key, id := c.group()
+	if key != "" {
+		return c.findNotifications(social.NotificationQuery{Group: key, Grouped: grouped})
+	}
+	e, err := c.f.Notifications.Get(c.ctx, c.who, id)
+	if err != nil {
+		return nil, err
+	}
+	e.GroupKey = ""
+	return []inboxItem{*e}, nil
+}
+
+func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, _ error) {
+	people, err := c.peopleOf(items)
+	if err != nil {
+		return all, err
+	}
+	for _, e := range items {
+		n := c.renderNotification(e, people)
+		if n == nil {
+			continue
+		}
+		g := notificationGroup{
+			Key: n.GroupKey, Count: e.Count, Type: n.Type, MostRecent: notificationNumber(e.ID), PageMinID: e.ID, PageMaxID: e.ID, Latest: e.CreatedAt,
+		}
+		for _, u := range e.Actors {
+			a := people[u.ID]
+			if a == nil {
+				continue
+			}
+			if g.AccountIDs = append(g.AccountIDs, a.ID); !slices.Contains(all.Accounts, a) {
+				all.Accounts = append(all.Accounts, a)
+			}
+		}
+		if n.Status != nil {
+			if g.StatusID = n.Status.ID; !slices.ContainsFunc(all.Statuses, func(s *status) bool { return s.ID == g.StatusID }) {
+				all.Statuses = append(all.Statuses, n.Status)
+			}
+		}
+		all.Groups = append(all.Groups, g)
+	}
+	return all, nil
+}
+
+// Apps decode most_recent_notification_id as an integer, and send it back as a marker or as the bound of
+// a page. So a notification also has a number: the time of its id, and the first numberBits bits after
+// the slot. It sorts like the id within an inbox, and is exact in JavaScript.
+const numberBits = 11
+
+func notificationNumber(id string) uint64 {
+	u, _ := ulid.Parse(id) // it comes from the service
+	return u.Time()<<numberBits | binary.BigEndian.Uint64(u[8:])>>(64-numberBits)
+}
+
+// notificationID turns the number of a notification into the first or the last id that has this number.
+// It returns anything else unchanged.
+func (c *call) notificationID(s string, last bool) string {
+	number, err := strconv.ParseUint(s, 10, 48+numberBits)
+	if err != nil || len(s) == len(firstID) {
+		return s
+	}
+	var u ulid.ULID
+	_ = u.SetTime(number >> numberBits) // it has at most 48 bits
+	slot, _ := social.SlotOf(c.who.User)
+	rest := number << (64 - numberBits)
+	if last {
+		rest |= 1<<(64-numberBits) - 1
+	}
+	binary.BigEndian.PutUint16(u[6:], slot)
+	binary.BigEndian.PutUint64(u[8:], rest)
+	return u.String()
+}

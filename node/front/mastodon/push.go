@@ -1,0 +1,127 @@
+package mastodon
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"grapevine/services/push"
+	"grapevine/services/social"
+)
+
+// pushSubscription is Mastodon's WebPushSubscription.
+type pushSubscription struct {
+	ID        string          `json:"id"`
+	Endpoint  string          `json:"endpoint"`
+	Standard  bool            `json:"standard"`
+	Alerts    map[string]bool `json:"alerts"`
+	Policy    string          `json:"policy"`
+	ServerKey string          `json:"server_key"`
+}
+
+// alerts are the types that a subscription can ask for. Those that Grapevine lacks are kept, so that an app's
+// settings stay as its user left them.
+var alerts = []string{
+	"mention", "favourite", "reblog", "follow", "follow_request", "quote", "poll", "update", "status", "quoted_update", "admin.sign_up", "admin.report",
+}
+
+func (f *Front) pushRoutes() {
+	const path, scope = " /api/v1/push/subscription", "push"
+	f.handle("POST"+path, member, scope, (*call).subscribeToPush)
+	f.handle("GET"+path, member, scope, func(c *call) (any, error) { return c.pushSubscription(f.Push.Get(c.ctx, c.who)) })
+	for _, method := range updates {
+		f.handle(method+path, member, scope, func(c *call) (any, error) {
+			settings, err := c.pushSettings()
+			if err != nil {
+				return nil, err
+			}
+			return c.pushSubscription(f.Push.Update(c.ctx, c.who, settings))
+		})
+	}
+	f.handle("DELETE"+path, member, scope, func(c *call) (any, error) { return nil, f.Push.Unsubscribe(c.ctx, c.who) })
+}
+
+func (c *call) subscribeToPush() (any, error) {
+	var in struct {
+		Subscription struct {
+			Endpoint string `param:"endpoint"`
+			Standard bool   `param:"standard"`
+			Keys     struct {
+				Public string `param:"p256dh"`
+				Auth   string `param:"auth"`
+			} `param:"keys"`
+		} `param:"subscription"`
+	}
+	if err := c.bind(&in); err != nil {
+		return nil, err
+	}
+	settings, err := c.pushSettings()
+	if err != nil {
+		return nil, err
+	}
+	token, err := c.Token()
+	if err != nil {
+		return nil, err
+	}
+	to := in.Subscription
+	return c.pushSubscription(c.f.Push.Subscribe(c.ctx, c.who, token, social.PushSubscription{
+		Endpoint: to.Endpoint, PublicKey: to.Keys.Public, Auth: to.Keys.Auth, Standard: to.Standard, Origin: c.base, PushSettings: settings,
+	}))
+}
+
+// pushSettings reads the alerts and the policy. An alert that is left out is off.
+func (c *call) pushSettings() (social.PushSettings, error) {
+	data, _ := c.params["data"].(params)
+	given, _ := data["alerts"].(params)
+	policy, _ := scalar(data["policy"])
+	s := social.PushSettings{Alerts: map[string]bool{}, Policy: cmp.Or(policy, c.param("policy"))}
+	for _, name := range alerts {
+		var on bool
+		if err := assign(reflect.ValueOf(&on).Elem(), "data[alerts]["+name+"]", given[name]); err != nil {
+			return s, err
+		}
+		s.Alerts[name] = on
+	}
+	s.Kinds = kindsOf(func(name string) bool { return s.Alerts[name] })
+	return s, nil
+}
+
+func (c *call) pushSubscription(s social.PushSubscription, err error) (any, error) {
+	return pushSubscription{ID: s.ID, Endpoint: s.Endpoint, Standard: s.Standard, Alerts: s.Alerts, Policy: s.Policy, ServerKey: c.f.Push.PublicKey()}, err
+}
+
+// pushTitles has the title of a push message for each kind of notification, with a place for a name.
+var pushTitles = map[social.NotificationKind]string{
+	social.NotifyMention: "%s mentioned you", social.NotifyReply: "%s replied to you", social.NotifyLike: "%s liked your post",
+	social.NotifyRepost: "%s reposted your post", social.NotifyFollow: "%s followed you", social.NotifyFollowRequest: "%s asked to follow you",
+	social.NotifyQuote: "%s quoted your post", social.NotifyPoll: "A poll by %s has ended", social.NotifyEdit: "%s edited a post",
+}
+
+// maxPushBody bounds the characters of a push message's body, and maxPushIcon the bytes of the address of its icon.
+const (
+	maxPushBody = 140
+	maxPushIcon = 512
+)
+
+// PushPayload returns what Mastodon's apps expect in a push message. They tell their accounts apart by its
+// token, and use it to fetch the notification.
+func PushPayload(m push.Message) any {
+	n, actor := m.Notification, m.Notification.Actors[0]
+	title, body := pushTitles[n.Kind], actor.Bio
+	if p := n.Post; p != nil {
+		if body = cmp.Or(p.ContentWarning, p.Text); p.Visibility == social.Direct && notificationTypes[n.Kind] == "mention" {
+			title = "%s sent you a message"
+		}
+	}
+	if letters := []rune(strings.TrimSpace(body)); len(letters) > maxPushBody {
+		body = string(letters[:maxPushBody-1]) + "…"
+	}
+	if len(actor.Avatar) > maxPushIcon {
+		actor.Avatar = ""
+	}
+	return map[string]string{
+		"access_token": m.Token, "preferred_locale": "en", "notification_id": n.ID, "notification_type": notificationTypes[n.Kind],
+		"icon": (&call{base: m.Origin}).pictureURL(actor.Avatar, defaultAvatar), "title": fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username)), "body": body,
+	}
+}

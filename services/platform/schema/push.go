@@ -1,0 +1,43 @@
+package schema
+
+import (
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Push is the key of the push subscription that was made with a token. Its value is the Document of a PushRecord.
+func Push(user, token string) store.Key { return pair(FamilyPush, user, token) }
+
+// Pushes selects the rows of Push of a user, with room for concurrent requests that exceeded the limit.
+func Pushes(user string) store.Range {
+	return Of(FamilyPush, user, "", false, 2*social.MaxPushSubscriptions)
+}
+
+// PushRecord is a stored push subscription.
+type PushRecord struct {
+	social.PushSubscription
+	// Token is the bearer token that every message carries, encrypted with a key of the cluster.
+	Token []byte `json:"token"`
+}
+
+// PushOrder is the payload of a job that sends a notification to a subscription.
+type PushOrder struct {
+	Token        string `json:"token_id"`
+	Notification string `json:"notification"`
+}
+
+// pushAttempts makes a message be tried for about an hour.
+const pushAttempts = 9
+
+// NewPushJob returns the mutations that add the job for an order; the first is that of the job itself.
+// Every node derives the same job. Its queue must exist.
+func NewPushJob(user string, order PushOrder) []store.Mutation {
+	at := social.TimeOf(order.Notification)
+	j := JobRecord{
+		ID: social.DerivedID(uint16(slot(user)), at, social.PushQueue, order.Token, order.Notification), Queue: social.PushQueue,
+		Payload: Document(order), MaxAttempts: pushAttempts, JobStatus: JobStatus{State: social.JobWaiting, At: at},
+	}
+	job := NewJob(user, j)
+	job.If = store.Always // it shares a write with other derived rows, which must not fail with it
+	return []store.Mutation{job, {Key: j.Place().Key(user, j.Queue), Op: store.Put}}
+}

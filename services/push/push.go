@@ -1,0 +1,166 @@
+// Package push sends notifications to devices by Web Push (RFC 8030).
+//
+// A token has at most one subscription, which lies in its account's slot. With each notification that
+// a subscription wants, services/fanout adds a job to the account's queue social.PushQueue. Send does
+// these jobs, so a message is sent at least once, by whichever node leads the account's partition.
+package push
+
+import (
+	"cmp"
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Config holds the dependencies of a Service. All are required.
+type Config struct {
+	Rows  store.Rows
+	Users interface {
+		Authenticate(ctx context.Context, token string) (social.Identity, error)
+	}
+	Inbox interface {
+		Get(ctx context.Context, who social.Identity, id string) (*social.Notification[*social.Post], error)
+	}
+	// Key returns 32 secret bytes for a purpose, the same on all nodes.
+	Key func(purpose string) []byte
+	// CheckURL refuses an endpoint to which nothing may be sent.
+	CheckURL func(field, url string) error
+	// Post sends a request once, if its address is permitted, and returns the status of the reply.
+	Post func(ctx context.Context, url string, header map[string]string, body []byte) (status int, err error)
+	// Payload returns the content of a message, which is sent as JSON.
+	Payload func(Message) any
+	Now     func() time.Time
+}
+
+// Service manages subscriptions and sends their messages. It is safe for concurrent use.
+type Service struct {
+	cfg    Config
+	vapid  vapid
+	tokens cipher.AEAD // keeps the tokens in subscriptions from those who read a disk or a backup
+}
+
+// New returns a Service.
+func New(cfg Config) (*Service, error) {
+	v, err := newVAPID(cfg.Key("VAPID"))
+	if err != nil {
+		return nil, fmt.Errorf("derive the VAPID key: %w", err)
+	}
+	block, err := aes.NewCipher(cfg.Key("tokens in push subscriptions"))
+	if err != nil {
+		return nil, fmt.Errorf("derive the key for tokens: %w", err)
+	}
+	tokens, err := cipher.NewGCMWithRandomNonce(block)
+	return &Service{cfg, v, tokens}, err
+}
+
+// Subscribe replaces the subscription of who's token, which is also given as it was sent.
+func (s *Service) Subscribe(ctx context.Context, who social.Identity, token string, sub social.PushSubscription) (social.PushSubscription, error) {
+	if err := s.cfg.CheckURL("subscription[endpoint]", sub.Endpoint); err != nil {
+		return sub, err
+	}
+	if _, err := deviceOf(sub); err != nil {
+		return sub, err
+	}
+	sub.Policy = cmp.Or(sub.Policy, social.PushAll)
+	if err := checkPolicy(sub.Policy); err != nil {
+		return sub, err
+	}
+	key := schema.Push(who.User, who.TokenID)
+	ms, err := s.replaced(ctx, key, sub.Endpoint)
+	if err != nil {
+		return sub, err
+	}
+	sub.ID = social.NewID(uint16(key.Slot), s.cfg.Now())
+	record := schema.PushRecord{PushSubscription: sub, Token: s.tokens.Seal(nil, nil, []byte(token), []byte(key.Sort))}
+	return sub, s.write(ctx, append(ms, store.Mutation{Key: key, Op: store.Put, Value: schema.Document(record)})...)
+}
+
+func checkPolicy(policy string) error {
+	if !slices.Contains([]string{social.PushAll, social.PushFollowed, social.PushFollower, social.PushNone}, policy) {
+		return social.InvalidField("data[policy]", "must be all, followed, follower or none")
+	}
+	return nil
+}
+
+// replaced returns the removals of the account's other subscriptions that a new one replaces: those
+// with its endpoint, which an app made before it logged in again, and the oldest if there is no room.
+func (s *Service) replaced(ctx context.Context, key store.Key, endpoint string) (ms []store.Mutation, _ error) {
+	entries, err := s.cfg.Rows.Scan(ctx, schema.Pushes(schema.First(key)))
+	if err != nil {
+		return nil, fmt.Errorf("read push subscriptions: %w", err)
+	}
+	entries = slices.DeleteFunc(entries, func(e store.Entry) bool { return e.Key == key })
+	slices.SortFunc(entries, func(a, b store.Entry) int { return cmp.Compare(b.Row.Time(), a.Row.Time()) })
+	for i, e := range entries {
+		other, err := schema.DecodeDocument[schema.PushRecord](e.Row)
+		if err != nil || other.Endpoint == endpoint || i-len(ms) >= social.MaxPushSubscriptions-1 {
+			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
+		}
+	}
+	return ms, nil
+}
+
+// Get returns the subscription of who's token, or NotFound.
+func (s *Service) Get(ctx context.Context, who social.Identity) (social.PushSubscription, error) {
+	record, err := s.record(ctx, schema.Push(who.User, who.TokenID))
+	return record.PushSubscription, err
+}
+
+// Update replaces the settings of that subscription. An empty policy stays as it is.
+func (s *Service) Update(ctx context.Context, who social.Identity, settings social.PushSettings) (social.PushSubscription, error) {
+	key := schema.Push(who.User, who.TokenID)
+	record, err := s.record(ctx, key)
+	if err != nil {
+		return record.PushSubscription, err
+	}
+	settings.Policy = cmp.Or(settings.Policy, record.Policy)
+	record.PushSettings = settings
+	if err = checkPolicy(settings.Policy); err == nil {
+		err = s.write(ctx, store.Mutation{Key: key, Op: store.Put, If: store.IfExists, Value: schema.Document(record.PushRecord)})
+	}
+	return record.PushSubscription, err
+}
+
+// Unsubscribe removes the subscription of who's token, if it has one.
+func (s *Service) Unsubscribe(ctx context.Context, who social.Identity) error {
+	return s.write(ctx, store.Mutation{Key: schema.Push(who.User, who.TokenID), Op: store.Remove})
+}
+
+// stored is a subscription with the births of its row.
+type stored struct {
+	schema.PushRecord
+	births []causal.Dot
+}
+
+func (s *Service) record(ctx context.Context, key store.Key) (stored, error) {
+	return schema.Confirm(ctx, func(ctx context.Context) (found stored, _ error) {
+		row, err := s.cfg.Rows.Get(ctx, key)
+		switch {
+		case errors.Is(err, store.ErrNotFound):
+			return found, social.Errorf(social.NotFound, "this token has no push subscription")
+		case err != nil:
+			return found, fmt.Errorf("read a push subscription: %w", err)
+		}
+		for _, b := range row.Births {
+			found.births = append(found.births, b.Dot)
+		}
+		found.PushRecord, err = schema.DecodeDocument[schema.PushRecord](row)
+		return found, err
+	})
+}
+
+func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
+	if _, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {
+		return fmt.Errorf("write a push subscription: %w", schema.Behind(err))
+	}
+	return nil
+}
