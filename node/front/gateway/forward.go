@@ -46,15 +46,15 @@ type Cluster struct {
 
 // forwardedRequest is a client's request on its way to the account's home node.
 type forwardedRequest struct {
-	Method     string      `cbor:"1,keyasint"`
-	Target     string      `cbor:"2,keyasint"` // path and query
-	Host       string      `cbor:"3,keyasint"`
-	Header     http.Header `cbor:"4,keyasint"`
-	Body       []byte      `cbor:"5,keyasint,omitempty"`
-	TLS        bool        `cbor:"6,keyasint,omitempty"`
-	RemoteAddr string      `cbor:"7,keyasint"`
-	Client     string      `cbor:"8,keyasint"` // Exchange.ClientAddress
-	ID         string      `cbor:"9,keyasint"`
+	Method string      `cbor:"1,keyasint"`
+	Target string      `cbor:"2,keyasint"` // path and query
+	Host   string      `cbor:"3,keyasint"`
+	Header http.Header `cbor:"4,keyasint"`
+	Body   []byte      `cbor:"5,keyasint,omitempty"`
+	TLS    bool        `cbor:"6,keyasint,omitempty"`
+	Origin string      `cbor:"7,keyasint"` // Exchange.Origin
+	Client string      `cbor:"8,keyasint"` // Exchange.ClientAddress
+	ID     string      `cbor:"9,keyasint"`
 	// Unsettled means that the sender has recently chosen another node for the account.
 	Unsettled bool `cbor:"10,keyasint,omitempty"`
 }
@@ -146,7 +146,7 @@ func (x *Exchange) forward() bool {
 	}
 	message, err := cbor.Marshal(forwardedRequest{
 		Method: r.Method, Target: r.URL.RequestURI(), Host: r.Host, Header: r.Header, Body: x.body, TLS: r.TLS != nil,
-		RemoteAddr: r.RemoteAddr, Client: x.ClientAddress(), ID: x.ID(), Unsettled: !settled,
+		Origin: x.Origin(), Client: x.ClientAddress(), ID: x.ID(), Unsettled: !settled,
 	})
 	if err != nil {
 		return false
@@ -220,7 +220,7 @@ func (f *forwarder) receive(ctx context.Context, h http.Handler, message []byte)
 		return nil, declined("the request is malformed")
 	}
 	r := &http.Request{
-		Method: in.Method, URL: target, RequestURI: in.Target, Host: in.Host, Header: in.Header, RemoteAddr: in.RemoteAddr,
+		Method: in.Method, URL: target, RequestURI: in.Target, Host: in.Host, Header: in.Header, RemoteAddr: in.Client,
 		Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Body: http.NoBody, ContentLength: int64(len(in.Body)),
 	}
 	if len(in.Body) > 0 {

@@ -198,18 +198,18 @@ func TestAForwardedRequestAndItsReplyArriveWhole(t *testing.T) {
 			x.Header().Set("Content-Type", "application/json")
 			x.Header()["Link"] = []string{"a", "b"}
 			x.WriteHeader(http.StatusTeapot)
-			fmt.Fprintf(x, "%s %s %v %s %s %q %s%s", r.Host, r.URL, r.TLS != nil, x.ClientAddress(), x.ID(), r.Header["Odd"], x.Body(), padding)
+			fmt.Fprintf(x, "%s %s %v %s %s %q %s%s", x.Origin(), r.URL, r.TLS != nil, x.ClientAddress(), x.ID(), r.Header["Odd"], x.Body(), padding)
 		}
 		r, w := httptest.NewRequest("GET", "/a%2Fb?q=%FF", strings.NewReader("body")), httptest.NewRecorder()
 		r.Host, r.TLS = "example.org", &tls.ConnectionState{}
-		r.Header = http.Header{"Authorization": {"Bearer " + c.account}, "X-Forwarded-For": {"203.0.113.9"}, "Odd": {"\xff", ""}, "Accept-Encoding": {"gzip"}}
+		r.Header = http.Header{"Authorization": {"Bearer " + c.account}, "X-Forwarded-For": {"203.0.113.9"}, "X-Forwarded-Host": {"example.com"}, "Odd": {"\xff", ""}, "Accept-Encoding": {"gzip"}}
 		entry.handler.ServeHTTP(w, r)
 		plain, err := gzip.NewReader(w.Body)
 		if err != nil {
 			t.Fatal(err)
 		}
 		got, err := io.ReadAll(plain)
-		want := `example.org /a%2Fb?q=%FF true 203.0.113.9 ` + w.Header().Get("X-Request-Id") + ` ["\xff" ""] body` + padding
+		want := `https://example.com /a%2Fb?q=%FF true 203.0.113.9 ` + w.Header().Get("X-Request-Id") + ` ["\xff" ""] body` + padding
 		if err != nil || string(got) != want || w.Code != http.StatusTeapot || len(w.Header()["Link"]) != 2 || len(w.Header()["Vary"]) != 1 {
 			t.Errorf("%d %v %.100s, %v", w.Code, w.Header(), got, err)
 		}

@@ -112,6 +112,9 @@ func (x *Exchange) ClientAddress() string {
 // trusted proxy may name them in X-Forwarded-Proto and X-Forwarded-Host. Any proxy may say that
 // the scheme is https: a client that forges this only changes its own replies.
 func (x *Exchange) Origin() string {
+	if x.arrival != nil {
+		return x.arrival.request.Origin
+	}
 	r := x.Request
 	first := func(header string) string {
 		value, _, _ := strings.Cut(r.Header.Get(header), ",")
