@@ -58,6 +58,7 @@ func (w *world) check(Act) {
 		return
 	}
 	w.judgePeople()
+	w.judgeApps()
 	if w.judgeFollower(); w.trace.failed() != nil {
 		return
 	}
@@ -69,6 +70,7 @@ func (w *world) check(Act) {
 		return
 	}
 	w.ledger.secure(disks)
+	w.faults.atCheck = w.faults.weight.Load()
 	w.crowd.Journal.Add(people.Entry{Act: people.Settled, Copies: disks})
 }
 

@@ -46,6 +46,10 @@ var kinds = map[string]kind{
 	"delete-post": {3, "people", "durability", nil, (*maker).person, (*world).deletePost},
 	"home":        {3, "people", "", nil, (*maker).person, (*world).home},
 
+	"app-post":   {6, "apps", "", nil, (*maker).app, (*world).appPost},
+	"app-rename": {3, "apps", "", nil, (*maker).app, (*world).appRename},
+	"app-read":   {3, "apps", "", nil, (*maker).app, (*world).appRead},
+
 	"crash":      {6, "crashes", "", (*maker).someUp, func(m *maker, a *Act) { a.Node = m.fall() }, (*world).crash},
 	"blackout":   {1, "blackouts", "", nil, func(m *maker, _ *Act) { m.down = nil }, (*world).blackout},
 	"restart":    {7, "", "", (*maker).someDown, func(m *maker, a *Act) { a.Node = m.rise() }, (*world).restart},
@@ -91,6 +95,11 @@ func (m *maker) flash(a *Act) {
 // person draws one of the people, and the node that they use.
 func (m *maker) person(a *Act) {
 	a.Node, a.Session, a.N = m.running(), 1+m.rng.IntN(persons), m.copies()
+}
+
+// app draws an app, the node that it uses, and the next one.
+func (m *maker) app(a *Act) {
+	a.Node, a.Peer, a.Session = m.running(), m.running(), 1+m.rng.IntN(apps)
 }
 
 // pair draws one of the people and, as the row, another.

@@ -11,6 +11,7 @@ const (
 	sessions = 4
 	rows     = 9
 	persons  = 5
+	apps     = 2
 
 	leastActs, mostActs = 150, 300
 )

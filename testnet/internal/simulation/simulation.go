@@ -72,5 +72,6 @@ func (w *world) perform(a Act) {
 	if !known {
 		panic(fmt.Sprintf("simulation: there are no acts of kind %q", a.Kind))
 	}
+	w.faults.note(k)
 	k.do(w, a)
 }

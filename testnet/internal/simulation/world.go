@@ -55,6 +55,8 @@ type world struct {
 	ledger    *ledger
 	sessions  []*session
 	people    []*person
+	apps      []*app
+	faults    faultCount
 	crowd     *people.Crowd
 	objects   map[string]string // the content of objects at the last check, by key
 	web       *client.Client    // of no node
@@ -106,6 +108,9 @@ func newWorld(s Schedule, t *trace) *world {
 	}
 	for i := range persons {
 		w.people = append(w.people, newPerson(w, i+1))
+	}
+	for i := range apps {
+		w.apps = append(w.apps, newApp(w, i+1))
 	}
 	for range min(max(s.Nodes, 1), maxNodes) {
 		w.add()
@@ -254,6 +259,9 @@ func (w *world) queues() []chan func() {
 		out = append(out, s.queue)
 	}
 	for _, p := range w.people {
+		out = append(out, p.queue)
+	}
+	for _, p := range w.apps {
 		out = append(out, p.queue)
 	}
 	return out

@@ -119,6 +119,24 @@ var shown = map[string]simulation.Schedule{
 		[]simulation.Act{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
 		writeAndRead(),
 	)...),
+	// The home node has a slow disk, and another node serves a write.
+	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Act {
+		return []simulation.Act{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
+	}),
+	// The home node crashes after a write, which its successor has yet to commit.
+	"trust-new-home": inEveryOrder(func(home, second, third int) []simulation.Act {
+		return []simulation.Act{
+			{Kind: "slow-disk", Node: second, N: 400}, {Kind: "app-post", Node: home, Peer: home},
+			{Kind: "crash", Node: home, After: 100 * time.Millisecond}, {Kind: "app-read", Node: third},
+		}
+	}),
+	// A node is cut off while the home node commits the write that it has forwarded.
+	"forward-twice": inEveryOrder(func(home, second, _ int) []simulation.Act {
+		return []simulation.Act{
+			{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-post", Node: second, Peer: second},
+			{Kind: "partition", N: 1 << (second - 1), After: 100 * time.Millisecond},
+		}
+	}),
 	// A node that nobody can tell of it writes again after its disk was rolled back.
 	"trust-old-disk": onNodes(3, slices.Concat(
 		putAll(1),
@@ -136,6 +154,17 @@ var shown = map[string]simulation.Schedule{
 
 func onNodes(nodes int, acts ...simulation.Act) simulation.Schedule {
 	return simulation.Schedule{Seed: 1, Nodes: nodes, MaxDelay: 5 * time.Millisecond, Acts: acts}
+}
+
+// inEveryOrder repeats some acts for every order of three nodes, since the order in which an app's
+// account prefers them is random.
+func inEveryOrder(acts func(home, second, third int) []simulation.Act) simulation.Schedule {
+	all := []simulation.Act{{Kind: "app-read", Node: 1}} // signs up
+	for _, order := range [][3]int{{1, 2, 3}, {1, 3, 2}, {2, 1, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}} {
+		all = append(all, simulation.Act{Kind: "check", After: 3 * time.Second}, simulation.Act{Kind: "quiet", N: 5})
+		all = append(all, acts(order[0], order[1], order[2])...)
+	}
+	return onNodes(3, append(all, simulation.Act{Kind: "quiet", N: 3})...)
 }
 
 // putAll returns acts in which a session puts all rows by way of node 1, which alone has them at
