@@ -35,11 +35,12 @@ func benchFlags(f *flag.FlagSet, o *options) {
 	f.DurationVar(&o.duration, "duration", 5*time.Second, "length of each measurement in each round")
 	f.IntVar(&o.rounds, "rounds", 3, "number of rounds; the median is reported")
 	f.IntVar(&o.clients, "clients", 64, "number of clients, each with its own connection")
+	f.IntVar(&o.accounts, "accounts", bench.DefaultAccounts, "number of accounts in the mixture")
 	f.Func("only", "measure only these `parts`, of "+strings.Join(bench.Parts(false), ",")+"; rates is posts,reads", func(list string) error {
 		o.only = strings.Split(strings.ReplaceAll(list, "rates", "posts,reads"), ",")
 		return nil
 	})
-	f.BoolVar(&o.peers, "peers", false, "also measure etcd, and PostgreSQL with Redis (Debian: etcd-server, postgresql, redis-server); with -files, nginx and versitygw")
+	f.BoolVar(&o.peers, "peers", false, "also measure etcd, and PostgreSQL with Redis (Debian: etcd-server, postgresql, redis-server), and gotosocial if it is in PATH; with -files, nginx and versitygw")
 	f.BoolVar(&o.files, "files", false, "measure files instead, through S3 too")
 	f.IntVar(&o.large, "large", 512, "with -files, `MiB` of the large file; 5120 needs 15 GB of disk")
 	f.IntVar(&o.keys, "keys", 10_000, "with -files, number of objects in the listed bucket; 100000 takes minutes")
@@ -66,6 +67,9 @@ func (o *options) verifyBench() error {
 	if o.comparing() && o.files {
 		return errors.New("-files measures one cluster: omit -against, and give -n one number")
 	}
+	if o.accounts < 10 {
+		return errors.New("-accounts must be at least 10, to fill the lists that are read")
+	}
 	parts := bench.Parts(o.comparing())
 	for _, name := range o.only {
 		if !slices.Contains(parts, name) {
@@ -80,7 +84,7 @@ var errGoals = errors.New("not every goal was met")
 // runBench measures the running testnet, or starts a cluster for each build and size.
 func runBench(ctx context.Context, o *options) (err error) {
 	cfg := bench.Config{
-		Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Baseline: []string{"baseline"}, Gateway: []string{"gateway"},
+		Accounts: o.accounts, Clients: o.clients, Rounds: o.rounds, Duration: o.duration, Baseline: []string{"baseline"}, Gateway: []string{"gateway"},
 		Only: o.only, Peers: o.peers, Files: o.files, Large: o.large, Keys: o.keys,
 		Say: func(what string) { fmt.Fprintln(o.stderr, what) },
 	}

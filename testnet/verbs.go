@@ -76,6 +76,7 @@ type options struct {
 	duration time.Duration
 	rounds   int
 	clients  int
+	accounts int
 	sizes    []int
 	against  list
 	graph    string

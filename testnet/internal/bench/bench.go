@@ -45,6 +45,7 @@ type Cluster struct {
 type Config struct {
 	Clusters []Cluster        // at least one; the others are compared with the first
 	Graph    *dataset.Dataset // who follows whom in the mixture; see dataset.Circle
+	Accounts int              // of the mixture
 	Clients  int
 	Rounds   int
 	Duration time.Duration // of each measurement in each round
@@ -52,7 +53,7 @@ type Config struct {
 	Baseline []string      // arguments that make this program call Serve
 	Gateway  []string      // arguments that make it call peers.ServeGateway
 	Only     []string      // of Parts; none means all that can be measured
-	Peers    bool          // also measure etcd, PostgreSQL and Redis, or nginx and versitygw
+	Peers    bool          // also measure etcd, PostgreSQL, Redis and GoToSocial, or nginx and versitygw
 	Files    bool          // measure files, and not posts
 	Large    int           // MiB of the large one
 	Keys     int           // in the bucket that is listed
@@ -85,6 +86,7 @@ type bench struct {
 	baselines []*baselineProcess // as many as nodes, so that they get an equal share of the cores
 	etcd      *peers.Etcd        // nil unless Peers is set, as homes
 	homes     *peers.Homes
+	gts       *peers.GoToSocial // nil unless it is being measured
 	report    Report
 
 	fewest atomic.Int64 // fewest copies of any measured post
@@ -128,9 +130,9 @@ func Run(ctx context.Context, cfg Config) (report Report, err error) {
 		defer func() { err = errors.Join(err, f.close()) }()
 		b.baselines = append(b.baselines, f)
 	}
-	if cfg.Peers {
+	defer func() { err = errors.Join(err, b.closePeers()) }()
+	if cfg.Peers && slices.ContainsFunc(parts(), func(p part) bool { return b.wants(p) && !p.mixes }) {
 		b.Say("start etcd, PostgreSQL and Redis")
-		defer func() { err = errors.Join(err, b.closePeers()) }()
 		if err := b.startPeers(ctx); err != nil {
 			return report, err
 		}
@@ -164,6 +166,7 @@ func parts() []part {
 	return []part{
 		{name: "mixture", run: (*bench).mixture, compares: true, mixes: true},
 		{name: "kinds", run: (*bench).kinds, compares: true, mixes: true},
+		{name: "mastodon", run: (*bench).mastodon, compares: true, mixes: true},
 		{name: "posts", run: (*bench).durable, compares: true},
 		{name: "reads", run: (*bench).reads},
 		{name: "extremes", run: (*bench).extremes},

@@ -84,29 +84,36 @@ func (b *bench) kinds(ctx context.Context) error {
 	return nil
 }
 
-// mix measures a mixture of requests on every cluster, by turns, after a turn that warms the caches.
+// mix measures a mixture of requests on every cluster, by turns.
 func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
 	if b.population == nil {
-		b.report.add(Line{What: "accounts of the mixture", Value: accounts, Unit: "accounts",
-			Note: fmt.Sprintf("%d follows each, from %s", followsEach, cmp.Or(b.Graph.Source, "a generated graph"))})
+		b.report.add(Line{What: "accounts of the mixture", Value: float64(b.Accounts), Unit: "accounts",
+			Note: fmt.Sprintf("%d follows each, from %s", b.follows(), cmp.Or(b.Graph.Source, "a generated graph"))})
 	}
 	var all []*costed
 	for _, t := range b.targets {
-		if err := b.populate(ctx, t); err != nil {
-			return fmt.Errorf("load %s: %w", t.Name, err)
-		}
-		s := &series{name: b.label(name, t), run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
-			return t.population.send(ctx, t.addrs(), b.Clients, d, 0, kinds)
-		}}
-		if _, err := s.run(ctx, b.Duration/2); err != nil {
-			return fmt.Errorf("%s: %w", s.name, err)
-		}
-		if _, err := t.awaitIdle(ctx, 0); err != nil {
+		c, err := b.warmed(ctx, t, b.label(name, t), kinds)
+		if err != nil {
 			return err
 		}
-		all = append(all, t.costed(s))
+		all = append(all, c)
 	}
 	return b.compare(ctx, all)
+}
+
+// warmed returns the series of a mixture on a target, after a turn that warms the caches.
+func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind) (*costed, error) {
+	if err := b.populate(ctx, t); err != nil {
+		return nil, fmt.Errorf("load %s: %w", t.Name, err)
+	}
+	s := &series{name: name, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
+		return t.population.send(ctx, t.addrs(), b.Clients, d, 0, kinds)
+	}}
+	if _, err := s.run(ctx, b.Duration/2); err != nil {
+		return nil, fmt.Errorf("%s: %w", s.name, err)
+	}
+	_, err := t.awaitIdle(ctx, 0)
+	return t.costed(s), err
 }
 
 // visit makes the random choices for the requests of one client.

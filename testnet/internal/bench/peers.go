@@ -31,6 +31,9 @@ func (b *bench) closePeers() (err error) {
 	if b.homes != nil {
 		err = errors.Join(err, b.homes.Close())
 	}
+	if b.gts != nil {
+		err = errors.Join(err, b.gts.Close())
+	}
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +21,9 @@ import (
 
 // The size of the population of the ordinary mixture.
 const (
-	accounts, followsEach = 400, 45
+	// DefaultAccounts is the default of Config.Accounts.
+	DefaultAccounts = 400
+	followsEach     = 45
 	// recent is how many posts and likes each account begins with, and how many of its newest posts
 	// others read and like.
 	recent = 10
@@ -44,22 +47,50 @@ func (b *bench) populate(ctx context.Context, t *target) (err error) {
 	if t.population != nil {
 		return nil
 	}
-	b.Say(fmt.Sprintf("%s: load %d accounts with %d follows, %d posts and %[4]d likes each", t.Name, accounts, followsEach, recent))
-	if t.population, err = b.enrol(ctx, t, dataset.Circle(b.Graph, unique("mix"), accounts, followsEach)); err != nil {
+	b.sayLoading(t)
+	if t.population, err = b.enrol(ctx, t, b.circle()); err != nil {
 		return err
 	}
-	for _, k := range []kind{{share: 1, request: publish, creates: true}, {share: 1, request: like}} {
+	return b.fill(ctx, t, ordinary())
+}
+
+func (b *bench) follows() int { return min(followsEach, b.Accounts-1) }
+
+func (b *bench) circle() *dataset.Dataset {
+	return dataset.Circle(b.Graph, unique("mix"), b.Accounts, b.follows())
+}
+
+func (b *bench) sayLoading(t *target) {
+	b.Say(fmt.Sprintf("%s: load %d accounts with %d follows, %d posts and %[4]d likes each", t.Name, b.Accounts, b.follows(), recent))
+}
+
+// fill gives the members of a target their posts and likes, with the requests of a mixture.
+func (b *bench) fill(ctx context.Context, t *target, kinds []kind) error {
+	for _, name := range []string{"posting", "liking"} {
 		if err := t.settled(ctx); err != nil {
 			return err
 		}
-		if _, err := t.population.send(ctx, t.addrs(), b.Clients, time.Hour, recent*len(t.population.members), []kind{k}); err != nil {
+		one := kinds[slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })]
+		if _, err := t.population.send(ctx, t.addrs(), b.Clients, time.Hour, recent*len(t.population.members), []kind{one}); err != nil {
 			return err
 		}
 	}
 	if _, err := t.awaitIdle(ctx, min(2*b.Duration, reviewTime)); err != nil {
 		return err
 	}
-	return t.population.verify(t.addrs()[0], ordinary())
+	return t.population.verify(t.addrs()[0], kinds)
+}
+
+// newPopulation returns the members of a dataset, without their accounts.
+func newPopulation(d *dataset.Dataset) *population {
+	p := &population{members: make([]member, len(d.Users))}
+	for i, u := range d.Users {
+		p.members[i].name = u.Username
+	}
+	for _, f := range d.Follows {
+		p.members[f.From].follows = append(p.members[f.From].follows, f.To)
+	}
+	return p
 }
 
 // enrol loads accounts and their follows, and logs them in.
@@ -78,14 +109,10 @@ func (b *bench) enrol(ctx context.Context, t *target, d *dataset.Dataset) (*popu
 	if _, err := load.InBulk(ctx, cfg, t.Operator); err != nil {
 		return nil, err
 	}
-	p := &population{members: make([]member, len(d.Users))}
-	for _, f := range d.Follows {
-		p.members[f.From].follows = append(p.members[f.From].follows, f.To)
-	}
+	p := newPopulation(d)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(8)
 	for i, u := range d.Users {
-		p.members[i].name = u.Username
 		group.Go(func() (err error) {
 			p.members[i].Account, err = load.LogIn(ctx, t.nodes, u.Username, d.Password(i))
 			return err
@@ -148,7 +175,7 @@ func (p *population) verify(addr string, kinds []kind) error {
 		if k.least == 0 {
 			continue
 		}
-		var list struct{ Items []json.RawMessage }
+		var list listReply
 		_, err := c.call(k.request(v))
 		if err == nil {
 			err = c.decode(&list)
@@ -156,9 +183,23 @@ func (p *population) verify(addr string, kinds []kind) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", k.name, err)
 		}
-		if len(list.Items) < k.least {
-			return fmt.Errorf("%s has %d items instead of at least %d", k.name, len(list.Items), k.least)
+		if len(list) < k.least {
+			return fmt.Errorf("%s has %d items instead of at least %d", k.name, len(list), k.least)
 		}
 	}
 	return nil
+}
+
+// listReply is the items of a list, in either API.
+type listReply []json.RawMessage
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (l *listReply) UnmarshalJSON(b []byte) error {
+	if b[0] == '[' {
+		return json.Unmarshal(b, (*[]json.RawMessage)(l))
+	}
+	var page struct{ Items, Statuses []json.RawMessage }
+	err := json.Unmarshal(b, &page)
+	*l = slices.Concat(page.Items, page.Statuses)
+	return err
 }

@@ -52,9 +52,14 @@ func (r *Report) rates(s *series, others ...*series) {
 		l.Note = fmt.Sprintf("%d requests were refused, and waited", m.Refused)
 	}
 	r.add(l)
+	r.beside(s, others...)
+}
+
+// beside appends what a series is compared with.
+func (r *Report) beside(s *series, others ...*series) {
 	for _, f := range others {
 		fm := f.median()
-		over := m.PerSecond / fm.PerSecond
+		over := s.median().PerSecond / fm.PerSecond
 		r.add(Line{
 			What: "  " + f.beside + ": " + f.name, Value: fm.PerSecond, Unit: "1/s", P50: fm.Latency.P50, P99: fm.Latency.P99,
 			Ratio: over, Of: f.name, Goal: atLeast(f.goal), Met: over >= f.goal,

@@ -22,6 +22,7 @@ type target struct {
 	nodes      *loadgen.Nodes
 	people     []person    // one for each client; nobody follows them
 	population *population // nil until the mixture needs it
+	foreign    bool        // it is not Grapevine, so only its CPU time tells what it has left to do
 }
 
 func newTarget(c Cluster) *target {
@@ -76,6 +77,10 @@ func (c *costed) cost() Line {
 
 // settled waits until no node has changes left to fan out or to index.
 func (t *target) settled(ctx context.Context) error {
+	if t.foreign {
+		_, err := t.quiet(ctx, idleStep)
+		return err
+	}
 	for _, n := range t.Nodes {
 		for {
 			left, err := pending(ctx, n.URL())
@@ -114,7 +119,10 @@ func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (cpu floa
 
 // quiet is awaitIdle for nodes that have settled. Asking them again would cost as much as dozens of posts.
 func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
-	begun := time.Now()
+	begun, patience := time.Now(), idlePatience
+	if t.foreign {
+		patience *= 20 // nothing has waited for its backlog
+	}
 	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, idleStep) {
 		var now float64
 		for _, n := range t.Nodes {
@@ -127,7 +135,7 @@ func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64,
 		if now-last > idleShare*idleStep.Seconds()*float64(len(t.Nodes)) {
 			cpu, since = now, time.Now()
 		}
-		if last = now; time.Since(since) >= lasting || time.Since(begun) > idlePatience {
+		if last = now; time.Since(since) >= lasting || time.Since(begun) > patience {
 			break
 		}
 	}

@@ -1,6 +1,6 @@
 // Package peers runs the servers that people would otherwise use, for a comparison with
 // Grapevine on one machine: etcd for small durable writes, PostgreSQL with Redis for posts and
-// home timelines, and nginx and versitygw for files. All listen on loopback and store their data
+// home timelines, GoToSocial for Mastodon's API, and nginx and versitygw for files. All listen on loopback and store their data
 // in a directory of the benchmark.
 package peers
 
@@ -73,6 +73,11 @@ func as(cmd *exec.Cmd, account, dir string) error {
 
 // await calls ready until it succeeds.
 func (s *server) await(ctx context.Context, ready func(context.Context) error) error {
+	return s.awaitFor(ctx, patience, ready)
+}
+
+// awaitFor is await for a server that needs more time.
+func (s *server) awaitFor(ctx context.Context, patience time.Duration, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	again := time.NewTicker(50 * time.Millisecond)

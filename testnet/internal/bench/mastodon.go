@@ -1,0 +1,209 @@
+package bench
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/url"
+	"os/exec"
+	"strconv"
+
+	"golang.org/x/sync/errgroup"
+
+	"grapevine/testnet/internal/dataset"
+	"grapevine/testnet/internal/peers"
+)
+
+// Goals for the mixture through Mastodon's API.
+const (
+	goalMastodonCost = 2.0 // CPU time, of that through /v1, at most
+	goalGoToSocial   = 5.0 // requests a second of one node, of GoToSocial's
+)
+
+// throughMastodon returns the ordinary mixture in Mastodon's API, in the order of ordinary.
+func throughMastodon() []kind {
+	limit := "limit=" + strconv.Itoa(pageSize)
+	requests := map[string]func(*visit) []byte{
+		"home":          func(v *visit) []byte { return v.asApp("GET", "/api/v1/timelines/home?"+limit, nil) },
+		"a post":        func(v *visit) []byte { return v.asApp("GET", "/api/v1/statuses/"+v.post(), nil) },
+		"notifications": func(v *visit) []byte { return v.asApp("GET", "/api/v1/notifications?"+limit, nil) },
+		"a profile's posts": func(v *visit) []byte {
+			return v.asApp("GET", "/api/v1/accounts/"+v.friend().ID+"/statuses?"+limit, nil)
+		},
+		"search": func(v *visit) []byte {
+			return v.asApp("GET", "/api/v2/search?type=statuses&q="+url.QueryEscape(v.query())+"&"+limit, nil)
+		},
+		"liking": func(v *visit) []byte { return v.asApp("POST", "/api/v1/statuses/"+v.post()+"/favourite", []byte("{}")) },
+		"posting": func(v *visit) []byte {
+			return v.asApp("POST", "/api/v1/statuses", []byte(`{"visibility":"public","status":"`+v.text()+`"}`))
+		},
+	}
+	kinds := ordinary()
+	for i, k := range kinds {
+		kinds[i].request = requests[k.name]
+	}
+	return kinds
+}
+
+func (v *visit) asApp(method, path string, body []byte) []byte {
+	return asApp(v.request(method, path, body))
+}
+
+// asApp adds the User-Agent without which GoToSocial refuses a request.
+func asApp(request []byte) []byte { return withHeader(request, "User-Agent", "testnet") }
+
+// mastodon measures the ordinary mixture through both APIs of every cluster and, as a peer, on GoToSocial.
+func (b *bench) mastodon(ctx context.Context) (err error) {
+	var all []*series
+	var pairs [][2]*costed
+	for _, t := range b.targets {
+		own, err := b.warmed(ctx, t, b.label("the mixture through /v1", t), ordinary())
+		if err != nil {
+			return err
+		}
+		if err := t.population.verify(t.addrs()[0], throughMastodon()); err != nil {
+			return err
+		}
+		apps, err := b.warmed(ctx, t, b.label("the mixture through Mastodon's API", t), throughMastodon())
+		if err != nil {
+			return err
+		}
+		all, pairs = append(all, own.series, apps.series), append(pairs, [2]*costed{own, apps})
+	}
+	peer, err := b.goToSocial(ctx)
+	if err != nil {
+		return fmt.Errorf("GoToSocial: %w", err)
+	}
+	if peer != nil {
+		all = append(all, peer.series)
+	}
+	if err := b.interleave(ctx, all...); err != nil {
+		return err
+	}
+	for i, pair := range pairs {
+		b.report.clusters(pair[:])
+		cost := &b.report.Lines[len(b.report.Lines)-1]
+		cost.Goal, cost.Met = fmt.Sprintf("<= %g", goalMastodonCost), cost.Ratio <= goalMastodonCost
+		if peer == nil {
+			continue
+		}
+		if peer.goal = 0; len(b.targets[i].Nodes) == 1 {
+			peer.goal = goalGoToSocial
+		}
+		b.report.beside(pair[1].series, peer.series)
+		b.report.add(peer.cost())
+	}
+	return nil
+}
+
+// goToSocial starts and loads GoToSocial, and returns its series. That is nil without Peers or the program.
+func (b *bench) goToSocial(ctx context.Context) (_ *costed, err error) {
+	if !b.Peers {
+		return nil, nil
+	}
+	b.Say("start GoToSocial")
+	if b.gts, err = peers.StartGoToSocial(ctx, b.Dir, host); errors.Is(err, exec.ErrNotFound) {
+		b.Say("there is no gotosocial in PATH to compare with")
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	t := &target{Cluster: Cluster{Name: "GoToSocial"}, foreign: true}
+	b.sayLoading(t)
+	if t.population, err = enrolApps(ctx, b.gts, b.circle()); err != nil {
+		return nil, err
+	}
+	t.Nodes = []Node{{Addr: b.gts.Addr, PID: b.gts.PID()}}
+	kinds := throughMastodon()
+	for i, k := range kinds {
+		if k.name == "search" {
+			kinds[i].least = 0 // it looks only at the account's own posts and the replies to it
+		}
+	}
+	if err := b.fill(ctx, t, kinds); err != nil {
+		return nil, err
+	}
+	c, err := b.warmed(ctx, t, "GoToSocial", kinds)
+	if err != nil {
+		return nil, err
+	}
+	c.beside = "peer"
+	return c, nil
+}
+
+// ask sends a request of an app with a JSON body, and decodes the reply.
+func (c *conn) ask(method, path, token, body string, into any) error {
+	var content []byte
+	if body != "" {
+		content = []byte(body)
+	}
+	if _, err := c.call(asApp(render(method, path, token, content))); err != nil {
+		return fmt.Errorf("%s %s: %w", method, path, err)
+	}
+	return c.decode(into)
+}
+
+// enrolApps loads accounts and their follows through Mastodon's API.
+func enrolApps(ctx context.Context, server *peers.GoToSocial, d *dataset.Dataset) (*population, error) {
+	const app = `"redirect_uris":"urn:ietf:wg:oauth:2.0:oob","redirect_uri":"urn:ietf:wg:oauth:2.0:oob","scopes":"read write","scope":"read write"`
+	type granted struct {
+		ID     string `json:"client_id"`
+		Secret string `json:"client_secret"`
+		Token  string `json:"access_token"`
+	}
+	var own granted
+	c := &conn{addr: server.Addr}
+	defer c.close()
+	if err := c.ask("POST", "/api/v1/apps", "", `{"client_name":"testnet",`+app+`}`, &own); err != nil {
+		return nil, err
+	}
+	grant := fmt.Sprintf(`{"grant_type":"client_credentials","client_id":%q,"client_secret":%q,%s}`, own.ID, own.Secret, app)
+	if err := c.ask("POST", "/oauth/token", "", grant, &own); err != nil {
+		return nil, err
+	}
+	p := newPopulation(d)
+	err := p.each(ctx, server.Addr, func(c *conn, m *member) error {
+		var made granted
+		form := fmt.Sprintf(`{"username":%q,"email":"%[1]s@example.org","password":%q,"agreement":true,"locale":"en"}`, m.name, rand.Text())
+		err := c.ask("POST", "/api/v1/accounts", own.Token, form, &made)
+		m.Token = made.Token
+		return err
+	})
+	if err == nil {
+		err = server.ApproveAll(ctx)
+	}
+	if err == nil {
+		err = p.each(ctx, server.Addr, func(c *conn, m *member) error {
+			return c.ask("GET", "/api/v1/accounts/verify_credentials", m.Token, "", &struct{ ID *string }{&m.ID})
+		})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, p.each(ctx, server.Addr, func(c *conn, m *member) error {
+		for _, other := range m.follows {
+			if err := c.ask("POST", "/api/v1/accounts/"+p.members[other].ID+"/follow", m.Token, "{}", &struct{}{}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// each calls do for all members, a few at a time, each with a connection.
+func (p *population) each(ctx context.Context, addr string, do func(*conn, *member) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(4)
+	for i := range p.members {
+		group.Go(func() error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			c := &conn{addr: addr}
+			defer c.close()
+			return do(c, &p.members[i])
+		})
+	}
+	return group.Wait()
+}
