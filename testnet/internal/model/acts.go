@@ -48,6 +48,7 @@ var acts = []struct {
 	{3, (*Player).protects},
 	{5, (*Player).decides},
 	{1, (*Player).mutesWord},
+	{3, (*Player).togglesTag},
 	{3, mark("mute a thread", (*client.Client).MuteThread, (*Model).muteThread)},
 	{2, mark("unmute a thread", (*client.Client).UnmuteThread, func(m *Model, u string, w *post) { delete(m.users[u].mutedThreads, w.thread) })},
 	{4, (*Player).asks},
@@ -112,7 +113,7 @@ func (p *Player) blocks(ctx context.Context, user, other string) error {
 }
 
 func (p *Player) writes(ctx context.Context, user, other string) error {
-	visibility := []social.Visibility{social.Public, social.Public, social.Public, social.Followers, social.Direct}
+	visibility := []social.Visibility{social.Public, social.Public, social.Public, social.Unlisted, social.Followers, social.Direct}
 	_, err := p.post(ctx, user, client.NewPost{Text: p.text(other), Visibility: visibility[p.rand.IntN(len(visibility))]})
 	return err
 }
@@ -164,7 +165,7 @@ func (p *Player) reposts(ctx context.Context, user, _ string) error {
 		return nil
 	}
 	var made social.Post
-	return p.act(ctx, user, "repost", w.visibility == social.Public, func(c *client.Client) error {
+	return p.act(ctx, user, "repost", w.visibility.Open(), func(c *client.Client) error {
 		if err := c.Repost(ctx, w.id); err != nil {
 			return err
 		}

@@ -38,8 +38,12 @@ func (m *Model) home(viewer string) []string {
 	for followed := range u.follows {
 		near = append(near, m.authored[followed])
 	}
+	if len(u.followedTags) > 0 {
+		near = nil // all posts
+	}
 	return m.where(viewer, func(p *post) bool {
-		return (p.author == viewer || u.follows[p.author]) && m.unmuted(viewer, p.id)
+		tagged := p.visibility == social.Public && p.repostOf == "" && slices.ContainsFunc(p.tags(), func(tag string) bool { return u.followedTags[tag] })
+		return (p.author == viewer || u.follows[p.author] || tagged) && m.unmuted(viewer, p.id)
 	}, near...)
 }
 
@@ -72,7 +76,7 @@ func (m *Model) mentioning(viewer string) []string {
 // rank by relevance.
 func (m *Model) found(viewer, word string) []string {
 	ids := m.where(viewer, func(p *post) bool {
-		return p.visibility != social.Direct && p.repostOf == "" && m.unmuted(viewer, p.id) &&
+		return p.visibility != social.Direct && p.visibility != social.Unlisted && p.repostOf == "" && m.unmuted(viewer, p.id) &&
 			!m.users[p.author].unsearchable && slices.Contains(strings.Fields(p.text()), word)
 	})
 	slices.Sort(ids)

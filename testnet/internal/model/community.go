@@ -111,6 +111,15 @@ func (p *Player) mutesWord(ctx context.Context, user, _ string) error {
 	return p.act(ctx, user, "mute a word", true, func(c *client.Client) error { return c.MuteWords(ctx, w) }, func() { p.Model.users[user].mutedWord = w })
 }
 
+// togglesTag follows a hashtag, or unfollows it if it is followed.
+func (p *Player) togglesTag(ctx context.Context, user, _ string) error {
+	name, followed := social.FoldTag(tag(p.rand.IntN(tags))), p.Model.users[user].followedTags
+	if followed[name] {
+		return p.act(ctx, user, "unfollow a hashtag", true, func(c *client.Client) error { return c.UnfollowTag(ctx, name) }, func() { delete(followed, name) })
+	}
+	return p.act(ctx, user, "follow a hashtag", true, func(c *client.Client) error { return c.FollowTag(ctx, name) }, func() { followed[name] = true })
+}
+
 func (m *Model) muteThread(user string, w *post) {
 	if _, muted := m.users[user].mutedThreads[w.thread]; !muted {
 		m.users[user].mutedThreads[w.thread] = m.tick

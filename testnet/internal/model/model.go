@@ -30,6 +30,7 @@ type user struct {
 	applied              set            // locked users whom this one asks to follow
 	mutedThreads         map[string]int // with the number of notifications when each was muted
 	mutedWord            string
+	followedTags         set
 }
 
 // post is a post with its reactions.
@@ -84,7 +85,7 @@ func (m *Model) SignUp(u social.User) {
 	m.users[u.ID] = &user{
 		id: u.ID, name: u.Username, display: u.DisplayName, bio: u.Bio,
 		follows: set{}, blocks: set{}, mutes: set{}, agreed: set{}, applied: set{},
-		mutedThreads: map[string]int{}, told: map[cause]told{}, prefers: map[social.NotificationKind]social.NotifyFrom{},
+		followedTags: set{}, mutedThreads: map[string]int{}, told: map[cause]told{}, prefers: map[social.NotificationKind]social.NotifyFrom{},
 	}
 }
 
@@ -272,7 +273,7 @@ func (m *Model) sees(viewer, id string) bool {
 		return false
 	}
 	switch {
-	case p.author == viewer, p.visibility == social.Public:
+	case p.author == viewer, p.visibility.Open():
 		return true
 	case viewer == "":
 		return false

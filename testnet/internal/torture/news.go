@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"time"
 
@@ -26,7 +27,8 @@ const pairs = 4
 // news records what was done with features that only the later build has.
 type news struct {
 	expected []expectation
-	refused  int // acts that were refused, with a reason
+	unlisted bool // there are such posts
+	refused  int  // acts that were refused, with a reason
 }
 
 // expectation is a result that every node must show a user in the end: an answer that contains
@@ -124,6 +126,7 @@ func (n *novelty) both(ann, ben string) {
 			return c.Channel(ctx, in.Channel, social.Cut{})
 		})
 	}
+	n.unlisted(a)
 	name := ann + "_too"
 	_, ok = n.do(n.ours, a, "a new name", func(c *client.Client) (string, error) {
 		_, err := c.UpdateUser(n.ctx, a.ID, client.UserPatch{Username: &name})
@@ -131,6 +134,47 @@ func (n *novelty) both(ann, ben string) {
 	})
 	if ok {
 		n.expect("the new name", a, a.ID, func(ctx context.Context, c *client.Client) (any, error) { return c.User(ctx, "@"+name) })
+	}
+}
+
+// quietWord is the text and the hashtag of the unlisted posts.
+const quietWord = "sottovoce"
+
+// unlisted lets a guest make an unlisted post.
+func (n *novelty) unlisted(who *guest) {
+	post, ok := n.do(n.ours, who, "an unlisted post", func(c *client.Client) (string, error) {
+		p, err := c.Post(n.ctx, client.NewPost{Text: quietWord + " #" + quietWord, Visibility: social.Unlisted, Key: quietWord})
+		return p.ID, err
+	})
+	if ok {
+		n.news.unlisted = true
+		n.expect("the unlisted post", who, `"unlisted"`, func(ctx context.Context, c *client.Client) (any, error) {
+			return c.With(client.WithToken("")).GetPost(ctx, post)
+		})
+	}
+}
+
+// keptQuiet checks that no node, of either build, shows an unlisted post in a public list, or fails
+// because of one.
+func (u *upgrade) keptQuiet(ctx context.Context) {
+	if !u.news.unlisted {
+		return
+	}
+	for _, at := range u.load.nodes.All() {
+		for what, look := range map[string]func() (any, error){
+			"the public timeline": func() (any, error) { return at.Public(ctx, social.Cut{}, social.PostFilter{Tag: quietWord}) },
+			"the hashtag":         func() (any, error) { return at.Tagged(ctx, quietWord, social.Cut{}) },
+			"search":              func() (any, error) { return at.SearchPosts(ctx, social.Search{Query: quietWord}, social.Cut{}) },
+			"trends":              func() (any, error) { return at.TrendingTags(ctx, social.MaxPage) },
+		} {
+			got, err := look()
+			said, _ := json.Marshal(got) // it was decoded from JSON
+			if strings.Contains(string(said), quietWord) || client.StatusOf(err) == http.StatusInternalServerError {
+				u.report.Faults = append(u.report.Faults, people.Fault{
+					Kind: people.Complaint, Node: at.Index, Thing: what, Detail: fmt.Sprintf("with unlisted posts: %.200s (%v)", said, err),
+				})
+			}
+		}
 	}
 }
 

@@ -101,6 +101,7 @@ func (u *upgrade) mix(ctx context.Context, later int) error {
 	if err := u.settle(ctx, later == u.Nodes); err != nil {
 		return err
 	}
+	u.keptQuiet(ctx)
 	if err := u.told(ctx); err != nil {
 		return err
 	}
