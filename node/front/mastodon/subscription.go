@@ -176,16 +176,37 @@ func (s *subscription) translate(e live.Event) (name string, entity any, err err
 	switch data := e.Data.(type) {
 	case social.PostDeleted:
 		return "delete", data.ID, nil
+	case *inboxItem:
+		entity, err = s.notification(data)
+		return "notification", entity, err
 	case *social.Post:
-		if strings.HasSuffix(s.topic.Stream, ":media") && len(data.Media) == 0 {
-			return "", nil, nil
+		switch {
+		case strings.HasSuffix(s.topic.Stream, ":media") && len(data.Media) == 0:
+		case e.Kind == live.KindUpdated:
+			entity, err = s.status(data)
+			return "status.update", entity, err
+		case s.topic.Stream == "direct":
+			entity, err = s.conversationOf(data)
+			return "conversation", entity, err
+		default:
+			entity, err = s.status(data)
+			return "update", entity, err
 		}
-		if name = "update"; e.Kind == live.KindUpdated {
-			name = "status.update"
-		}
-		entity, err = s.status(data)
 	}
-	return name, entity, err
+	return "", nil, nil
+}
+
+// conversationOf renders the conversation of a direct post, with that as its last status.
+func (s *subscription) conversationOf(p *social.Post) (*conversation, error) {
+	t, err := s.f.Conversations.EndingWith(s.ctx, s.who, p)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.conversations([]talk{t})
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
 }
 
 // send sends an entity as JSON, and a string as it is.

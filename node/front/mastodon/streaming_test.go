@@ -1,0 +1,193 @@
+package mastodon_test
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
+)
+
+// listener is a client of the streaming API over a WebSocket.
+type listener struct {
+	t    *testing.T
+	ctx  context.Context
+	conn *websocket.Conn
+	held []frame // read while waiting for another
+}
+
+type frame struct {
+	Stream         []string
+	Event, Payload string
+	Status         int
+}
+
+// listen connects to the next node, with the token as the subprotocol, as browsers send it.
+func (a *app) listen(t *testing.T, query string) *listener {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(cancel)
+	conn, _, err := websocket.Dial(ctx, a.cluster.url()+"/api/v1/streaming/"+query, &websocket.DialOptions{Subprotocols: strings.Fields(a.token)}) //nolint:bodyclose // the library closes it
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.CloseNow() })
+	if conn.Subprotocol() != a.token {
+		t.Errorf("the subprotocol is %q", conn.Subprotocol())
+	}
+	return &listener{t: t, ctx: ctx, conn: conn}
+}
+
+// say sends commands and returns the statuses of their refusals. A last command that is always
+// refused shows that the node has handled them.
+func (l *listener) say(commands ...object) (refusals []int) {
+	l.t.Helper()
+	for _, command := range append(commands, object{"type": "subscribe", "stream": "nonsense"}) {
+		if err := wsjson.Write(l.ctx, l.conn, command); err != nil {
+			l.t.Fatal(err)
+		}
+	}
+	for {
+		f := l.take(func(f frame) bool { return f.Status != 0 })
+		if f.Status == http.StatusBadRequest {
+			return refusals
+		}
+		refusals = append(refusals, f.Status)
+	}
+}
+
+func (l *listener) take(wanted func(frame) bool) frame {
+	l.t.Helper()
+	for i := 0; ; i++ {
+		if i == len(l.held) {
+			var f frame
+			if err := wsjson.Read(l.ctx, l.conn, &f); err != nil {
+				l.t.Fatalf("%v, after %+v", err, l.held)
+			}
+			l.held = append(l.held, f)
+		}
+		if f := l.held[i]; wanted(f) {
+			l.held = append(l.held[:i], l.held[i+1:]...)
+			return f
+		}
+	}
+}
+
+// next returns the payload of the next event of a stream with a name.
+func (l *listener) next(stream, event string) reply {
+	l.t.Helper()
+	f := l.take(func(f frame) bool { return strings.Join(f.Stream, " ") == stream && f.Event == event })
+	if event == "delete" {
+		f.Payload = fmt.Sprintf(`{"id":%q}`, f.Payload)
+	}
+	return reply{t: l.t, asked: stream + " " + event, body: []byte(f.Payload)}
+}
+
+func subscribe(stream string, parameter ...string) object {
+	command := object{"type": "subscribe", "stream": stream}
+	if len(parameter) > 0 {
+		command[parameter[0]] = parameter[1]
+	}
+	return command
+}
+
+func TestOneSocketCarriesManyStreams(t *testing.T) {
+	t.Parallel()
+	ada, bob, eve := signUp(t, "ada"), signUp(t, "bob"), signUp(t, "eve")
+	tag := "Live_" + ada.name
+	ada.post("/api/v1/accounts/"+bob.id+"/follow", nil)
+	ada.post("/api/v1/accounts/"+eve.id+"/block", nil)
+	bob.await("/api/v1/accounts/"+bob.id+"/followers", "#", 1)
+	list := ada.post("/api/v1/lists", object{"title": "friends"}).at("id")
+	ada.post("/api/v1/lists/"+list+"/accounts", object{"account_ids": []string{bob.id}})
+	ada.post("/api/v1/tags/"+tag+"/follow", nil)
+	foreign := bob.post("/api/v1/lists", object{"title": "his"}).at("id")
+
+	l := ada.listen(t, "?stream=user")
+	refusals := l.say(subscribe("user"), subscribe("hashtag", "tag", tag), subscribe("list", "list", list), subscribe("list", "list", foreign), subscribe("direct"), subscribe("public:remote"))
+	if fmt.Sprint(refusals) != "[404]" {
+		t.Errorf("refused: %v", refusals)
+	}
+	streams := []string{"user", "hashtag " + tag, "list " + list}
+
+	eve.post("/api/v1/statuses", object{"status": "blocked #" + tag})
+	quiet := bob.post("/api/v1/statuses", object{"status": "quiet #" + tag, "visibility": "unlisted"}).at("id")
+	l.next("user", "update").has("id", quiet)
+	l.next("list "+list, "update").has("id", quiet)
+	post := bob.post("/api/v1/statuses", object{"status": "loud #" + tag}).at("id")
+	for _, stream := range streams {
+		l.next(stream, "update").has("id", post, "account.id", bob.id)
+	}
+	bob.do("PUT", "/api/v1/statuses/"+post, object{"status": "louder #" + tag})
+	for _, stream := range streams {
+		l.next(stream, "status.update").has("id", post)
+	}
+
+	l.say(object{"type": "unsubscribe", "stream": "hashtag", "tag": tag})
+	stranger := signUp(t, "cyd").post("/api/v1/statuses", object{"status": "#" + tag}).at("id")
+	l.next("user", "update").has("id", stranger) // and not bob's again, which has the hashtag too
+
+	message := bob.post("/api/v1/statuses", object{"status": "psst @" + ada.name, "visibility": "direct"}).at("id")
+	l.next("direct", "conversation").has("last_status.id", message, "accounts.*.id", bob.id, "unread", true)
+	l.next("user", "notification").has("type", "mention", "status.id", message)
+	l.next("user", "update").has("id", message)
+	l.next("list "+list, "update").has("id", message)
+	ada.post("/api/v2/filters", object{"title": "nothing", "context": []string{"home"}})
+	l.next("user", "filters_changed")
+	if len(l.held) > 0 {
+		t.Errorf("also sent: %+v", l.held)
+	}
+
+	if err := ada.v1().LogOut(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := l.conn.Read(l.ctx); websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
+		t.Errorf("after the log-out: %v", err)
+	}
+}
+
+func TestServerSentEventsTellOfPostsAndTheirDeletion(t *testing.T) {
+	t.Parallel()
+	ada, anyone := signUp(t, "ada"), visitor(t)
+	if got := anyone.get("/api/v1/streaming/health"); string(got.body) != "OK" {
+		t.Errorf("health: %s", got.body)
+	}
+	anyone.try("GET", "/api/v1/streaming/user", nil).is(http.StatusUnauthorized)
+	anyone.try("GET", "/api/v1/streaming/public?access_token=wrong", nil).is(http.StatusUnauthorized)
+	ada.try("GET", "/api/v1/streaming/hashtag", nil).is(http.StatusBadRequest)
+	ada.try("GET", "/api/v1/streaming/nonsense", nil).is(http.StatusBadRequest)
+
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	request := must(http.NewRequestWithContext(ctx, "GET", ada.cluster.url()+"/api/v1/streaming/user?access_token="+ada.token, nil))
+	request.Header.Set("User-Agent", "mastodonpy")
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	lines := bufio.NewScanner(answer.Body)
+	next := func(event string, into any) {
+		t.Helper()
+		for lines.Scan() && lines.Text() != "event: "+event {
+			continue
+		}
+		if !lines.Scan() || json.Unmarshal([]byte(strings.TrimPrefix(lines.Text(), "data: ")), into) != nil {
+			t.Fatalf("%s: %q, %v", event, lines.Text(), lines.Err())
+		}
+	}
+	id := ada.post("/api/v1/statuses", object{"status": "two\nlines"}).at("id")
+	var made struct{ ID string }
+	var deleted string
+	next("update", &made)
+	ada.do("DELETE", "/api/v1/statuses/"+id, nil)
+	if next("delete", &deleted); made.ID != id || deleted != id {
+		t.Errorf("made %q, deleted %q, want %q", made.ID, deleted, id)
+	}
+}
