@@ -30,7 +30,7 @@ func weighAccount(string, account) uint32 { return accountBytes }
 func accountOf(row crdt.Row) account {
 	return account{
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
-		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords),
+		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
 	}
 }
 
