@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"grapevine/crdt/causal"
@@ -16,21 +17,24 @@ import (
 )
 
 // Progress is the writes whose consequences are complete. The leaders of partitions send it to the
-// other owners with protoProgress, one-way, so that a node hears only of what it stores. If that
-// fails it goes on progressTopic, which all builds read and which finds a way around a broken link,
-// but brings every message to every node several times.
+// other owners with protoProgress, one-way, so that a node hears only of what it stores. A message
+// that cannot be sent goes on progressTopic instead, which all builds read and which finds a way
+// around a broken link, but brings it to every node several times.
 const protoProgress, progressTopic = "node/progress", "progress"
 
-// progressPatience is how long the owners may take to be connected. progressDetour is how long
-// progress goes by gossip after a failure.
-const progressPatience, progressDetour = time.Second, 10 * time.Second
+// progressPatience is how long an owner may take to be connected.
+const progressPatience = time.Second
+
+// progressEvery is the least time between two messages to a peer. It is well below the time after
+// which other owners take over.
+const progressEvery = 500 * time.Millisecond
 
 // progressChunk bounds the writes in one message.
 const progressChunk = 8192
 
 // progressQueue bounds the messages that wait to be sent. If one is dropped, other
 // owners may repeat the work.
-const progressQueue = 16
+const progressQueue = 64
 
 // maxRules is greater than any rules version and less than any replica incarnation.
 const maxRules = causal.Replica(1<<32 - 1)
@@ -81,21 +85,19 @@ func (p *progress) announce(done []store.Seen) {
 	}
 }
 
+// run sends what has been announced until ctx ends.
 func (p *progress) run(ctx context.Context) {
-	var failed time.Time
 	for {
 		select {
 		case done := <-p.queue:
-			if time.Since(failed) >= progressDetour {
-				err := p.send(ctx, done)
-				if err == nil {
-					continue
-				}
-				failed = time.Now()
-				p.log.Debug("sending fan-out progress by gossip", "error", err)
+			next := time.After(progressEvery)
+			for range len(p.queue) {
+				done = append(done, <-p.queue...)
 			}
-			if err := p.topic.Publish(ctx, encodeSeen(done)); err != nil && ctx.Err() == nil {
-				p.log.Debug("could not publish fan-out progress", "error", err)
+			p.send(ctx, done)
+			select {
+			case <-next:
+			case <-ctx.Done():
 			}
 		case <-ctx.Done():
 			return
@@ -104,7 +106,7 @@ func (p *progress) run(ctx context.Context) {
 }
 
 // send tells each living peer of the writes to partitions that it owns or is coming to own.
-func (p *progress) send(ctx context.Context, done []store.Seen) error {
+func (p *progress) send(ctx context.Context, done []store.Seen) {
 	r, concerned := p.ring(), map[p2p.NodeID][]store.Seen{}
 	for _, s := range done {
 		for _, nodes := range [][]p2p.NodeID{r.Owners(s.Partition), r.Coming(s.Partition)} {
@@ -114,17 +116,27 @@ func (p *progress) send(ctx context.Context, done []store.Seen) error {
 		}
 	}
 	delete(concerned, p.transport.Self())
-	ctx, cancel := context.WithTimeout(ctx, progressPatience)
-	defer cancel()
+	var sends sync.WaitGroup
+	defer sends.Wait()
 	for _, peer := range slices.Sorted(maps.Keys(concerned)) {
-		if !p.alive(peer) {
-			continue
-		}
-		if err := p.transport.Send(ctx, peer, protoProgress, encodeSeen(concerned[peer])); err != nil {
-			return err
+		if p.alive(peer) {
+			sends.Go(func() { p.sendTo(ctx, peer, concerned[peer]) })
 		}
 	}
-	return nil
+}
+
+func (p *progress) sendTo(ctx context.Context, peer p2p.NodeID, done []store.Seen) {
+	within, cancel := context.WithTimeout(ctx, progressPatience)
+	defer cancel()
+	for chunk := range slices.Chunk(done, progressChunk) {
+		message := encodeSeen(chunk)
+		if p.transport.Send(within, peer, protoProgress, message) == nil {
+			continue
+		}
+		if err := p.topic.Publish(ctx, message); err != nil && ctx.Err() == nil {
+			p.log.Debug("fan-out progress was not sent", "peer", peer.Short(), "error", err)
+		}
+	}
 }
 
 // rulesEntry is the partition number of the first entry of each message. That entry is

@@ -93,15 +93,20 @@ func (r *newsroom) announce() (done []store.Seen, heard map[p2p.NodeID][]store.S
 	return done, r.hearing(func() { r.nodes["a"].announce(done) })
 }
 
+// storedBy returns the writes to partitions that a node stores.
+func (r *newsroom) storedBy(node p2p.NodeID, done []store.Seen) []store.Seen {
+	return slices.DeleteFunc(slices.Clone(done), func(s store.Seen) bool {
+		return !slices.Contains(slices.Concat(r.ring.Owners(s.Partition), r.ring.Coming(s.Partition)), node)
+	})
+}
+
 // expectOnlyOwnersToHear checks that each of some nodes hears once of what it stores, and of nothing else.
 func (r *newsroom) expectOnlyOwnersToHear(nodes ...p2p.NodeID) {
 	r.t.Helper()
 	done, heard := r.announce()
 	want := map[p2p.NodeID][]store.Seen{}
 	for _, node := range nodes {
-		want[node] = slices.DeleteFunc(slices.Clone(done), func(s store.Seen) bool {
-			return !slices.Contains(slices.Concat(r.ring.Owners(s.Partition), r.ring.Coming(s.Partition)), node)
-		})
+		want[node] = r.storedBy(node, done)
 	}
 	if !maps.EqualFunc(heard, want, slices.Equal) {
 		r.t.Errorf("heard %v\nwant %v", heard, want)
@@ -115,8 +120,11 @@ func TestANodeHearsOnlyOfProgressInWhatItStores(t *testing.T) {
 func TestADeadOwnerKeepsNoProgressFromTheOthers(t *testing.T) {
 	inNewsroom(t, "", func(r *newsroom) {
 		r.net.Crash("b")
-		if done, heard := r.announce(); !slices.Equal(heard["c"], done) {
-			r.t.Errorf("before its death was known, another heard %v", heard["c"])
+		done, heard := r.announce()
+		for _, s := range done {
+			if slices.Contains(r.ring.Owners(s.Partition), "c") && !slices.Contains(heard["c"], s) {
+				r.t.Errorf("before its death was known, another did not hear of %v", s)
+			}
 		}
 		time.Sleep(time.Minute)
 		r.expectOnlyOwnersToHear("c", "d", "e", "f")
@@ -125,11 +133,21 @@ func TestADeadOwnerKeepsNoProgressFromTheOthers(t *testing.T) {
 
 func TestAnEarlierBuildHearsOfProgressByGossip(t *testing.T) {
 	inNewsroom(t, "d", func(r *newsroom) {
-		for range 2 * progressDetour / time.Second {
-			if done, heard := r.announce(); !slices.Equal(heard["d"], done) {
-				r.t.Fatalf("it heard %v", heard["d"])
+		for range 3 {
+			done, heard := r.announce()
+			if want := r.storedBy("d", done); !slices.Equal(heard["d"], want) {
+				r.t.Fatalf("it heard %v, want %v", heard["d"], want)
 			}
 		}
+	})
+}
+
+func TestOneFailedSendLeavesLaterProgressOffTheTopic(t *testing.T) {
+	inNewsroom(t, "", func(r *newsroom) {
+		r.net.Cut("a", "b")
+		r.announce()
+		r.net.Heal()
+		r.expectOnlyOwnersToHear("b", "c", "d", "e", "f")
 	})
 }
 

@@ -167,6 +167,11 @@ type Rows interface {
 	ScanIndex(ctx context.Context, r IndexRange) ([]Entry, Coverage, error)
 	// Write applies a write and waits for the required copies.
 	Write(ctx context.Context, w Write) (Receipt, error)
+	// WriteMany applies independent writes of background work, which has no Request, in any order.
+	// It asks each coordinator involved once. Unless they are urgent, their copies may wait some tens
+	// of milliseconds to share messages. It calls done, possibly concurrently, with the index and
+	// the result of each write as soon as that is known, and returns after the last.
+	WriteMany(ctx context.Context, ws []Write, urgent bool, done func(int, error))
 }
 
 // Change is a write that was applied on this node, by whatever route it arrived. It lists

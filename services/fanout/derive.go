@@ -26,6 +26,8 @@ type derivation struct {
 	pushLimit   int
 	reads       context.Context // the context for reads
 	again       bool            // the consequences may have been written before
+	behind      bool            // the lane has more changes than it derives at once
+	departures  map[string]bool // whether accounts are deleted, as far as that was read in advance
 	gathered    []store.Mutation
 	since       map[store.Key]hlc.Timestamp // rows to write again if they are older than this
 	inboxes     map[string]bool             // users whose inboxes may be too long
@@ -205,6 +207,7 @@ func (d *derivation) add(ctx context.Context, ms ...store.Mutation) error {
 // flush writes the gathered mutations and waits for their durable copies.
 func (d *derivation) flush(ctx context.Context) error {
 	ms := d.gathered
+	urgent := d.behind || len(ms) >= gatherLimit // more work waits for these
 	d.gathered = ms[:0]
 	defer clear(d.since)
 	if d.again {
@@ -213,7 +216,7 @@ func (d *derivation) flush(ctx context.Context) error {
 			return err
 		}
 	}
-	return d.out.send(ctx, ms)
+	return d.out.send(ctx, ms, urgent)
 }
 
 // lacking returns the mutations that would change whether a row exists or its value, and

@@ -63,16 +63,15 @@ type Config struct {
 	// consequences are written; they pass it to Done. It must not block. Nil tells
 	// nobody.
 	Announce func(done []store.Seen)
-	// Gather lets a busy worker pause between reads of the log, so that it wakes less often and
-	// consequences share writes.
+	// Gather lets a busy worker pause between reads of the log and between rounds of writes, so
+	// that it wakes less often and consequences share writes and messages.
 	Gather bool
 	// TakeOver is how long another node may leave work undone. 0 means 5 s.
 	TakeOver time.Duration
 	// MaxPending bounds the changes held in memory, and the pairs that wait for their
 	// review. 0 means 100,000.
 	MaxPending int
-	// InFlight bounds the concurrent writes, and the partitions worked on at once. 0
-	// means 64.
+	// InFlight bounds the partitions worked on at once. 0 means 64.
 	InFlight int
 	// Backfill is how many of the newest posts of a followed author enter the home
 	// timeline of a new follower. 0 means 200.
@@ -136,6 +135,7 @@ type Worker struct {
 	out         *outbox
 	hooks       operators
 	readerships *readerships
+	departures  *departures
 	metrics     *metrics
 	slots       chan struct{}  // one per partition worked on
 	lanes       sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
@@ -158,6 +158,7 @@ func New(cfg Config) *Worker {
 		cfg:         cfg,
 		slots:       make(chan struct{}, cfg.InFlight),
 		readerships: newReaderships(cfg),
+		departures:  newDepartures(cfg),
 		backlog:     newBacklog(),
 		queues:      map[laneID]*lane{},
 		waiting:     map[store.Partition]*watch{},

@@ -290,7 +290,7 @@ func TestAnIdleWorkerDoesNothing(t *testing.T) {
 
 func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 	inBubble(t, func(w *world) {
-		const gather, slow, posts = 10 * time.Millisecond, 100, 600
+		const gather, slow, posts = 50 * time.Millisecond, 100, 600
 		w.start(newLog(w), true, func(c *fanout.Config) { c.Gather = true })
 		ada, bob := w.signUp("ada"), w.signUp("bob")
 		w.follow(bob, ada)
@@ -305,10 +305,10 @@ func TestOnlyABusyWorkerLetsChangesGather(t *testing.T) {
 				t.Fatalf("post %d waits", i)
 			}
 			if i < slow { // the others take a millisecond each
-				time.Sleep(gather / 2)
+				time.Sleep(gather)
 			}
 		}
-		time.Sleep(gather)
+		time.Sleep(4 * gather)
 		synctest.Wait()
 		if has := len(w.home(bob)); has != posts || deliveries-slow > (posts-slow)/2 {
 			t.Errorf("%d of %d posts came in %d deliveries", has, posts, deliveries)

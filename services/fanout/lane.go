@@ -22,8 +22,9 @@ type laneID struct {
 
 // lane is a queue of items with a running goroutine.
 type lane struct {
-	id    laneID
-	queue []*item
+	id     laneID
+	queue  []*item
+	behind bool // the last take left items
 }
 
 // watch holds the items of a partition that another node, the leader, should process.
@@ -170,12 +171,25 @@ func (w *Worker) resume(ctx context.Context, now time.Time) {
 	}
 }
 
-// enqueue adds an item to its lane and starts the lane. The caller holds w.mu.
-func (w *Worker) enqueue(ctx context.Context, it *item) {
+// laneOf returns the lane of an item.
+func laneOf(it *item) laneID {
 	departs := func(k store.Key) bool {
 		return k.Family == schema.FamilyCredential || k.Family == schema.FamilyDeparted
 	}
-	id := laneID{it.seen.Partition, slices.ContainsFunc(it.keys, departs)}
+	return laneID{it.seen.Partition, slices.ContainsFunc(it.keys, departs)}
+}
+
+// behind reports whether the last take left items in the lane of an item.
+func (w *Worker) behind(it *item) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.queues[laneOf(it)]
+	return l != nil && l.behind
+}
+
+// enqueue adds an item to its lane and starts the lane. The caller holds w.mu.
+func (w *Worker) enqueue(ctx context.Context, it *item) {
+	id := laneOf(it)
 	l := w.queues[id]
 	if l == nil {
 		l = &lane{id: id}
@@ -214,7 +228,7 @@ func (w *Worker) take(l *lane) []*item {
 		it.takenOver = it.takenOver || !it.everywhere && w.backlog.told.has(it.seen)
 		items = append(items, it)
 	}
-	l.queue = l.queue[n:]
+	l.queue, l.behind = l.queue[n:], n < len(l.queue)
 	if len(items) == 0 {
 		delete(w.queues, l.id)
 	}
@@ -356,6 +370,9 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	}
 	for _, it := range items {
 		it.tried = true
+	}
+	if d.behind = w.behind(items[0]); !d.again {
+		d.departures = w.departures.ofActors(ctx, keys, d.behind)
 	}
 	err := d.derive(ctx, keys)
 	if d.overdue = len(overdue) > 0; d.overdue && err == nil {

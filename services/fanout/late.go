@@ -66,6 +66,9 @@ func (d *derivation) departed(user string) (bool, error) {
 	if user == "" {
 		return false, nil
 	}
+	if departed, known := d.departures[user]; known {
+		return departed, nil
+	}
 	row, err := d.get(schema.Departed(user))
 	return row.Exists(), err
 }

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
 
 	"grapevine/store"
 )
@@ -17,18 +20,32 @@ const (
 	mutationBytes  = 64                 // overhead of a mutation beyond its key and value
 )
 
-// outbox writes mutations, one write at a time for each partition. What is sent while a
-// write waits for its copies goes into the next one. Mutations of one row therefore take
-// effect in the order in which they were sent.
+// A busy worker sends its writes, and its lookups, once in gatherTime. An idle one sends the first
+// gatherBurst at once.
+const gatherTime, gatherBurst = 50 * time.Millisecond, 8
+
+func newGatherPace(cfg Config) *rate.Limiter {
+	if !cfg.Gather {
+		return rate.NewLimiter(rate.Inf, 0)
+	}
+	return rate.NewLimiter(rate.Every(gatherTime), gatherBurst)
+}
+
+// outbox writes the mutations of all lanes in rounds. A round has one write for each partition, and
+// costs one request for each node that coordinates some of them. A partition whose last write is
+// not acknowledged yet waits for a later round, so mutations of one row take effect in the order in
+// which they were sent.
 type outbox struct {
 	rows        store.Rows
 	partitionOf func(store.Slot) store.Partition
 	metrics     *metrics
-	slots       chan struct{} // one per concurrent write
-	drains      sync.WaitGroup
+	pace        *rate.Limiter // of rounds
+	hurry       chan struct{} // ends the wait for the next round
+	rounds      sync.WaitGroup
 
 	mu      sync.Mutex
-	targets map[store.Partition][]*parcel // partitions with a running drain
+	targets map[store.Partition][]*parcel // has the partitions that are ready or being written
+	ready   []store.Partition             // for the next round, which has been started if there are any
 }
 
 // parcel holds mutations of one partition that were sent together. They belong to the sender, who
@@ -36,6 +53,8 @@ type outbox struct {
 type parcel struct {
 	mutations []addressed
 	bytes     int
+	urgent    bool
+	alone     bool // it was in a write that can never succeed
 	result    chan<- error
 }
 
@@ -47,14 +66,14 @@ type addressed struct {
 func newOutbox(cfg Config, m *metrics) *outbox {
 	return &outbox{
 		rows: cfg.Rows, partitionOf: cfg.PartitionOf, metrics: m,
-		slots:   make(chan struct{}, cfg.InFlight),
+		pace: newGatherPace(cfg), hurry: make(chan struct{}, 1),
 		targets: map[store.Partition][]*parcel{},
 	}
 }
 
 // send writes mutations and returns when all have their durable copies, or an error if
-// some may not.
-func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
+// some may not. Urgent ones do not wait for others to share messages with.
+func (o *outbox) send(ctx context.Context, ms []store.Mutation, urgent bool) error {
 	if len(ms) == 0 {
 		return nil
 	}
@@ -62,12 +81,11 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
 	results := make(chan error, len(parcels)) // buffered, so that no sender blocks
 	o.mu.Lock()
 	for i := range parcels {
-		parcels[i].result = results
+		parcels[i].result, parcels[i].urgent = results, urgent
 		p := parcels[i].mutations[0].to
-		queue, draining := o.targets[p]
-		o.targets[p] = append(queue, &parcels[i])
-		if !draining {
-			o.drains.Go(func() { o.drain(ctx, p) })
+		queue, listed := o.targets[p]
+		if o.targets[p] = append(queue, &parcels[i]); !listed {
+			o.schedule(ctx, p)
 		}
 	}
 	o.mu.Unlock()
@@ -81,7 +99,7 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation) error {
 }
 
 // wait returns when no write is in progress.
-func (o *outbox) wait() { o.drains.Wait() }
+func (o *outbox) wait() { o.rounds.Wait() }
 
 // split groups mutations by partition into parcels that fit a write.
 func (o *outbox) split(ms []store.Mutation) []parcel {
@@ -106,62 +124,91 @@ func (o *outbox) split(ms []store.Mutation) []parcel {
 	return parcels
 }
 
-// drain writes a partition's parcels until there are none.
-func (o *outbox) drain(ctx context.Context, p store.Partition) {
-	for {
-		o.slots <- struct{}{}
-		parcels := o.take(p)
-		o.write(ctx, parcels)
-		<-o.slots
-		if len(parcels) == 0 {
-			return
+// schedule adds a partition to the next round. The caller holds o.mu.
+func (o *outbox) schedule(ctx context.Context, p store.Partition) {
+	if o.ready = append(o.ready, p); len(o.ready) == 1 {
+		o.rounds.Go(func() { o.round(ctx) })
+	}
+	if slices.ContainsFunc(o.targets[p], func(p *parcel) bool { return p.urgent }) {
+		select {
+		case o.hurry <- struct{}{}:
+		default:
 		}
 	}
 }
 
-// take returns the next parcels of a partition that fit into one write. It returns none,
-// and the partition's goroutine ends, if the queue is empty.
-func (o *outbox) take(p store.Partition) []*parcel {
+// round waits for its turn, and writes the partitions that are ready by then.
+func (o *outbox) round(ctx context.Context) {
+	urgent := false
+	if turn := o.pace.Reserve(); turn.Delay() > 0 {
+		select {
+		case <-time.After(turn.Delay()):
+		case <-o.hurry:
+			turn.Cancel()
+			urgent = true
+		case <-ctx.Done():
+		}
+	}
+	taken, hurried := o.take()
+	writes := make([]store.Write, len(taken))
+	for i, parcels := range taken {
+		writes[i].Mutations = merge(parcels)
+	}
+	o.rows.WriteMany(ctx, writes, urgent || hurried, func(i int, err error) {
+		if err == nil {
+			o.metrics.writes.Inc()
+			o.metrics.mutations.Add(float64(len(writes[i].Mutations)))
+		}
+		o.finish(ctx, taken[i], err)
+	})
+}
+
+// take returns, for each partition that is ready, the next parcels that fit into one write. It also
+// reports whether an urgent one has come meanwhile.
+func (o *outbox) take() (taken [][]*parcel, urgent bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	queue := o.targets[p]
-	if len(queue) == 0 {
-		delete(o.targets, p)
-		return nil
-	}
-	var n, mutations, bytes int
-	for n < len(queue) {
-		mutations += len(queue[n].mutations)
-		bytes += queue[n].bytes
-		if n > 0 && (mutations > writeMutations || bytes > writeBytes) {
-			break
+	for _, p := range o.ready {
+		queue := o.targets[p]
+		n, mutations, bytes := 1, len(queue[0].mutations), queue[0].bytes
+		for ; n < len(queue) && !queue[0].alone; n++ {
+			mutations, bytes = mutations+len(queue[n].mutations), bytes+queue[n].bytes
+			if mutations > writeMutations || bytes > writeBytes {
+				break
+			}
 		}
-		n++
+		taken, o.targets[p] = append(taken, queue[:n:n]), queue[n:]
 	}
-	o.targets[p] = queue[n:]
-	return queue[:n:n]
+	o.ready = o.ready[:0]
+	select {
+	case <-o.hurry:
+		urgent = true
+	default:
+	}
+	return taken, urgent
 }
 
-// write writes parcels together. If that can never succeed, it writes each by itself.
-func (o *outbox) write(ctx context.Context, parcels []*parcel) {
-	if len(parcels) == 0 {
-		return
-	}
-	ms := merge(parcels)
-	_, err := o.rows.Write(ctx, store.Write{Mutations: ms})
-	if err != nil && permanent(err) && len(parcels) > 1 {
-		for i := range parcels {
-			o.write(ctx, parcels[i:i+1])
+// finish reports the result of a write to its senders. If parcels can never succeed together, it
+// queues them again, to be written one by one.
+func (o *outbox) finish(ctx context.Context, parcels []*parcel, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	p := parcels[0].mutations[0].to
+	if permanent(err) && len(parcels) > 1 {
+		for _, one := range parcels {
+			one.alone = true
 		}
+		o.targets[p] = append(parcels, o.targets[p]...)
+	} else {
+		for _, one := range parcels {
+			one.result <- err
+		}
+	}
+	if len(o.targets[p]) == 0 {
+		delete(o.targets, p)
 		return
 	}
-	if err == nil {
-		o.metrics.writes.Inc()
-		o.metrics.mutations.Add(float64(len(ms)))
-	}
-	for _, p := range parcels {
-		p.result <- err
-	}
+	o.schedule(ctx, p)
 }
 
 // merge returns the mutations of parcels, with only the last one for each row. They are in the

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"grapevine/store"
@@ -20,17 +21,32 @@ type ledger struct {
 
 	mu     sync.Mutex
 	writes []store.Write
+	rounds []round
 }
 
-func (l *ledger) Write(_ context.Context, w store.Write) (store.Receipt, error) {
+type round struct {
+	writes int
+	urgent bool
+}
+
+func (l *ledger) WriteMany(_ context.Context, ws []store.Write, urgent bool, done func(int, error)) {
+	l.mu.Lock()
+	l.rounds = append(l.rounds, round{len(ws), urgent})
+	l.mu.Unlock()
+	for i, w := range ws {
+		done(i, l.write(w))
+	}
+}
+
+func (l *ledger) write(w store.Write) error {
 	<-l.let
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if slices.ContainsFunc(w.Mutations, func(m store.Mutation) bool { return m.Key.Sort == l.refuse }) {
-		return store.Receipt{}, store.ErrTooLarge
+		return store.ErrTooLarge
 	}
 	l.writes = append(l.writes, w)
-	return store.Receipt{}, nil
+	return nil
 }
 
 func (l *ledger) count() int {
@@ -40,7 +56,7 @@ func (l *ledger) count() int {
 }
 
 func newTestOutbox(l *ledger) *outbox {
-	return newOutbox(Config{Rows: l, InFlight: 1, PartitionOf: func(s store.Slot) store.Partition { return store.Partition(s) }}, newMetrics(nil, func() float64 { return 0 }))
+	return newOutbox(Config{Rows: l, PartitionOf: func(s store.Slot) store.Partition { return store.Partition(s) }}, newMetrics(nil, func() float64 { return 0 }))
 }
 
 func mutation(slot store.Slot, sort string, op store.Op) store.Mutation {
@@ -54,7 +70,7 @@ func sendAll(t *testing.T, o *outbox, l *ledger, ms ...store.Mutation) []error {
 	errs := make([]error, len(ms))
 	var group sync.WaitGroup
 	for i, m := range ms {
-		group.Go(func() { errs[i] = o.send(t.Context(), []store.Mutation{m}) })
+		group.Go(func() { errs[i] = o.send(t.Context(), []store.Mutation{m}, false) })
 		for queued := 0; queued < i; { // until it is queued behind the first
 			o.mu.Lock()
 			queued = len(o.targets[store.Partition(m.Key.Slot)])
@@ -108,7 +124,7 @@ func TestAWriteIsBoundedAndOfOnePartition(t *testing.T) {
 	big := mutation(0, "big", store.Put)
 	big.Value = make([]byte, writeBytes)
 	o := newTestOutbox(l)
-	if err := o.send(t.Context(), append(ms, big, big)); err != nil {
+	if err := o.send(t.Context(), append(ms, big, big), false); err != nil {
 		t.Fatal(err)
 	}
 	o.wait()
@@ -127,6 +143,42 @@ func TestAWriteIsBoundedAndOfOnePartition(t *testing.T) {
 	if total < len(ms)+1 {
 		t.Errorf("%d mutations written, want %d", total, len(ms)+1)
 	}
+}
+
+func TestABusyOutboxWritesAllPartitionsInOneRoundUnlessOneIsUrgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &ledger{let: make(chan struct{})}
+		close(l.let)
+		o := newTestOutbox(l)
+		o.pace = newGatherPace(Config{Gather: true})
+		send := func(slot int, urgent bool) {
+			if err := o.send(t.Context(), []store.Mutation{mutation(store.Slot(slot), "k", store.Put)}, urgent); err != nil {
+				t.Error(err)
+			}
+		}
+		began := time.Now()
+		for range gatherBurst {
+			send(0, false)
+		}
+		if took := time.Since(began); took > 0 {
+			t.Errorf("an idle outbox took %s", took)
+		}
+		for _, urgent := range []bool{false, true} {
+			var senders sync.WaitGroup
+			began, want := time.Now(), gatherTime
+			for slot := range 10 {
+				senders.Go(func() { send(slot, false) })
+			}
+			if synctest.Wait(); urgent {
+				want = 0
+			}
+			send(10, urgent)
+			senders.Wait()
+			if last, took := l.rounds[len(l.rounds)-1], time.Since(began); last != (round{11, urgent}) || took != want {
+				t.Errorf("%+v after %s, want 11 writes after %s", last, took, want)
+			}
+		}
+	})
 }
 
 func TestRecentForgetsTheOldest(t *testing.T) {

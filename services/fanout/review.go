@@ -206,7 +206,7 @@ type check func(context.Context, []look) (wrong []look, ms []store.Mutation, unr
 func (r *review) mend(ctx context.Context, looks []look, find check) {
 	for chunk := range slices.Chunk(looks, reviewChunk) {
 		wrong, ms, again := find(ctx, chunk)
-		if err := r.worker.out.send(ctx, ms); err != nil {
+		if err := r.worker.out.send(ctx, ms, false); err != nil {
 			r.worker.cfg.Logger.Debug("could not repair rows; will retry", "rows", len(ms), "err", err)
 			again = append(again, wrong...)
 		} else {

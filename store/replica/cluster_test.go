@@ -32,6 +32,8 @@ type cluster struct {
 	routes func(replica.Router) replica.Router
 	// earlier has the nodes that start as a build without protocols of later versions.
 	earlier map[p2p.NodeID]bool
+	// unbundled has those that start as a build with wire 3.
+	unbundled map[p2p.NodeID]bool
 	// edges has the nodes that start as edge nodes.
 	edges map[p2p.NodeID]bool
 	// calling, if set, is called before each call between nodes.
@@ -155,7 +157,10 @@ func (c *cluster) indexed(f store.Family) bool {
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
 	t = recordingTransport{t, c}
 	if c.earlier[t.Self()] {
-		return earlierTransport{t}
+		return earlierTransport{t, []string{"/2", "/4"}}
+	}
+	if c.unbundled[t.Self()] {
+		return earlierTransport{t, []string{"/4"}}
 	}
 	return t
 }
@@ -206,10 +211,13 @@ func (g checkedGossip) Publish(ctx context.Context, batch []byte) error {
 	return g.Topic.Publish(ctx, batch)
 }
 
-type earlierTransport struct{ p2p.Transport }
+type earlierTransport struct {
+	p2p.Transport
+	lacks []string // ends of protocol names
+}
 
 func (t earlierTransport) Handle(protocol string, h p2p.Handler) {
-	if strings.Count(protocol, "/") < 2 { // it has no version
+	if !slices.ContainsFunc(t.lacks, func(version string) bool { return strings.HasSuffix(protocol, version) }) {
 		t.Transport.Handle(protocol, h)
 	}
 }

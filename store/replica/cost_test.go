@@ -166,7 +166,7 @@ func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReach(t *testing.T) {
 			if harm(id(0), id(2)); !gossips() {
 				t.Errorf("no gossip around a link that is %s", name)
 			}
-			if c.net.Heal(); gossips() || c.bytesTo(id(2), "replica/letter/2") == 0 || c.bytesTo(id(2), "replica/push") > 0 {
+			if c.net.Heal(); gossips() || c.bytesTo(id(2), "replica/bundle/4") == 0 || c.bytesTo(id(2), "replica/push") > 0 {
 				t.Errorf("after a link was %s: %v", name, c.net.Traffic())
 			}
 		}

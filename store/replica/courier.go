@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -13,58 +13,79 @@ import (
 )
 
 const (
-	// courierQueue bounds the messages that wait for a peer. What is dropped is pushed later.
-	courierQueue = 128
-	// courierRest is how long a courier has nothing to send, at least, before it ends.
+	// courierBytes bounds what is queued for a peer. Batches that are dropped are pushed later.
+	courierBytes = 16 << 20
+	// courierRest is the least time that a courier is idle before it ends. It is also how often a
+	// peer that refused bundles is offered one again.
 	courierRest = time.Minute
-	// detourTime is how long batches for a peer go by gossip after a failure, at least.
+	// detourTime is the least time that batches for a peer go by gossip after a failure.
 	detourTime = 10 * time.Second
-	// A courier is busy once it has had more than busyRate messages a second, by busyBurst of them.
-	busyRate, busyBurst = 200, 16
-	// linger is how long it then holds back batches for which nobody waits.
-	linger = 20 * time.Millisecond
+	// A node is busy once it has sent more than busyRate messages a second, by busyBurst of them.
+	busyRate, busyBurst = 100, 32
+	// linger is how long a busy node holds back the copy of a client's write that the client does not
+	// wait for, and backgroundLinger how long it holds back anything else that no client waits for.
+	linger, backgroundLinger = 20 * time.Millisecond, 50 * time.Millisecond
 )
 
-// couriers send batches and acknowledgements, each to one peer, so that neither the applier nor
-// another peer waits for a connection that takes seconds to fail.
+// couriers send batches and acknowledgements. There is one for each peer, so that neither the
+// applier nor another peer waits for a connection that takes seconds to fail.
 type couriers struct {
+	pace *rate.Limiter // loses a token for each message
+
 	mu      sync.Mutex
 	queues  map[p2p.NodeID]*courier
 	detours map[p2p.NodeID]time.Time // since when
 }
 
+func newCouriers() *couriers {
+	return &couriers{
+		pace:   rate.NewLimiter(busyRate, 2*busyBurst),
+		queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{},
+	}
+}
+
+// courier has what is to be sent to one peer. When the first envelope is due, all leave together.
 type courier struct {
-	queue  chan envelope
-	urgent chan struct{} // signals a message that must not linger
-	pace   *rate.Limiter
+	urgent    chan struct{} // signals an envelope that is due now
+	timer     *time.Timer   // fires at due
+	unbundled bool          // the peer's build takes no bundles; only runCourier uses it
+
+	// Guarded by couriers.mu.
+	queue []envelope
+	bytes int
+	due   time.Time // zero if the timer is not running
 }
 
 type envelope struct {
 	message []byte
-	of      *ownerSet // of a batch; nil for acknowledgements
-	spare   bool      // no write waits for this copy, unless another fails
-	busy    bool      // it came to a busy courier
+	of      *delivery // nil for acknowledgements
 }
 
-// send queues a message, unless too many wait. Close must be waiting for the caller.
-func (s *Store) send(to p2p.NodeID, l envelope) {
+// send queues an envelope, unless the queue is full. A busy node may hold it back for the time
+// patience. Close must be waiting for the caller.
+func (s *Store) send(to p2p.NodeID, e envelope, patience time.Duration) {
 	s.couriers.mu.Lock()
 	defer s.couriers.mu.Unlock()
 	c := s.couriers.queues[to]
 	if c == nil {
-		c = &courier{make(chan envelope, courierQueue), make(chan struct{}, 1), rate.NewLimiter(busyRate, busyBurst)}
+		c = &courier{urgent: make(chan struct{}, 1), timer: time.NewTimer(0)}
 		s.couriers.queues[to] = c
 		s.done.Go(func() { s.runCourier(to, c) })
 	}
-	l.busy = !c.pace.Allow()
-	select {
-	case c.queue <- l:
-	default:
+	if c.bytes < courierBytes {
+		c.queue, c.bytes = append(c.queue, e), c.bytes+len(e.message)+envelopeBytes
 	}
-	if !l.spare || len(c.queue) > courierQueue/2 {
+	switch now := time.Now(); {
+	case patience == 0 || c.bytes >= bundleBytes || s.couriers.pace.TokensAt(now) > busyBurst:
 		c.urge()
+	case c.due.IsZero() || now.Add(patience).Before(c.due):
+		c.due = now.Add(patience)
+		c.timer.Reset(patience)
 	}
 }
+
+// envelopeBytes is the memory that a queued envelope needs besides its message.
+const envelopeBytes = 64
 
 func (c *courier) urge() {
 	select {
@@ -74,78 +95,91 @@ func (c *courier) urge() {
 }
 
 // requestFlush asks the other owners of a partition for the batches that they hold back, with an
-// acknowledgement of none. It gives way to the messages of writes.
+// empty acknowledgement.
 func (s *Store) requestFlush(p store.Partition) {
 	s.spawn(func() {
 		for _, peer := range s.placement.Load().sets[p].owners {
-			if c := s.couriers.of(peer); s.alive(peer) && (c == nil || len(c.queue) < courierQueue/4) {
-				s.send(peer, envelope{message: []byte{ackMark, ackCopy}})
+			if s.alive(peer) {
+				s.send(peer, envelope{message: []byte{ackMark, ackCopy}}, 0)
 			}
 		}
 	})
 }
 
-// of returns the courier to a peer, or nil.
-func (c *couriers) of(peer p2p.NodeID) *courier {
+// flush sends what is held back for a peer.
+func (c *couriers) flush(peer p2p.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.queues[peer]
+	if to := c.queues[peer]; to != nil {
+		to.urge()
+	}
 }
 
-// runCourier sends messages in order. Spare ones that come in quick succession leave together, or
-// with the next urgent one, so that the peer takes one packet and one sync for them.
+// take empties the queue of a courier.
+func (c *couriers) take(from *courier) []envelope {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	queue := from.queue
+	from.queue, from.bytes, from.due = nil, 0, time.Time{}
+	from.timer.Stop()
+	select {
+	case <-from.urgent:
+	default:
+	}
+	return queue
+}
+
+// runCourier sends envelopes in order.
 func (s *Store) runCourier(to p2p.NodeID, c *courier) {
 	rest := time.NewTicker(courierRest)
 	defer rest.Stop()
-	for busy := true; ; {
+	for used := true; ; {
 		select {
-		case l := <-c.queue:
-			busy = true
-			if l.spare && l.busy {
-				c.linger(s.ctx)
-			}
-			select {
-			case <-c.urgent:
-			default:
-			}
-			s.carry(to, l)
-			for range len(c.queue) {
-				s.carry(to, <-c.queue)
-			}
+		case <-c.urgent:
+		case <-c.timer.C:
 		case <-rest.C:
-			if !busy && s.couriers.retire(to) {
+			if !used && s.couriers.retire(to) {
 				return
 			}
-			busy = false
+			used, c.unbundled = false, false
+			continue
 		case <-s.ctx.Done():
 			return
+		}
+		used = true
+		for queue := s.couriers.take(c); len(queue) > 0; {
+			bundle, n := encodeBundle(queue)
+			s.carry(to, c, bundle, queue[:n])
+			queue = queue[n:]
 		}
 	}
 }
 
-func (c *courier) linger(ctx context.Context) {
-	select {
-	case <-time.After(linger):
-	case <-c.urgent:
-	case <-ctx.Done():
+// carry sends a bundle. If that fails, it sends its envelopes one by one with the protocols of
+// earlier builds, the last of which is gossip.
+func (s *Store) carry(to p2p.NodeID, c *courier, bundle []byte, contents []envelope) {
+	s.couriers.pace.Allow()
+	if !c.unbundled && !s.couriers.avoid(to) {
+		err := s.cfg.Transport.Send(s.ctx, to, protoBundle, bundle)
+		if c.unbundled = errors.Is(localError(err), errNotServing); !c.unbundled && s.sent(to, err) {
+			return
+		}
+	}
+	for _, e := range contents {
+		switch {
+		case !s.couriers.avoid(to) && s.sent(to, s.cfg.Transport.Send(s.ctx, to, protoMessage, e.message)):
+		case e.of == nil:
+			s.sent(to, s.cfg.Transport.Send(s.ctx, to, protoAck, e.message[1:]))
+		default:
+			s.gossip(e.of.topic, s.plain(e.message))
+		}
 	}
 }
 
-// carry sends a message. If that has failed, it uses the protocols that all builds speak.
-func (s *Store) carry(to p2p.NodeID, l envelope) {
-	switch {
-	case !s.couriers.avoid(to) && s.sent(to, protoMessage, l.message):
-	case l.of == nil:
-		s.sent(to, protoAck, l.message[1:])
-	default:
-		s.gossip(l.of, s.plain(l.message))
-	}
-}
-
-func (s *Store) sent(to p2p.NodeID, protocol string, message []byte) bool {
-	err := s.cfg.Transport.Send(s.ctx, to, protocol, message)
+// sent records the result of sending a message, and reports whether it was sent.
+func (s *Store) sent(to p2p.NodeID, err error) bool {
 	if err != nil {
-		s.log.Debug("a message was not sent", "protocol", protocol, "peer", to.Short(), "error", err)
+		s.log.Debug("a message was not sent", "peer", to.Short(), "error", err)
 		s.couriers.failed(to, time.Now())
 	}
 	return err == nil
@@ -161,8 +195,8 @@ func (c *couriers) retire(to p2p.NodeID) bool {
 	return true
 }
 
-// direct reports whether batches go to each of their other owners. If one of them is hard to reach,
-// or runs a build that takes no messages, they go by gossip, which costs more and finds a way around.
+// direct reports whether batches go straight to each of their other owners. If one of them is hard
+// to reach, or runs the first release, they go by gossip, which costs more and finds a way around.
 func (s *Store) direct(set *ownerSet) bool {
 	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.couriers.avoid(peer) || !s.alive(peer) })
 }
@@ -181,7 +215,14 @@ func (s *Store) spread(d *delivery, direct bool) {
 	}
 	quickest := d.topic.quickest.Load()
 	for _, peer := range d.topic.peers {
-		s.send(peer, envelope{message: d.message, of: d.topic, spare: !d.forAll && quickest != nil && peer != *quickest})
+		var patience time.Duration
+		switch {
+		case d.urgency == background:
+			patience = backgroundLinger
+		case d.urgency == onePeer && quickest != nil && peer != *quickest:
+			patience = linger
+		}
+		s.send(peer, envelope{d.message, d}, patience)
 	}
 }
 
@@ -198,13 +239,21 @@ func (c *couriers) avoid(peer p2p.NodeID) bool {
 	return avoided
 }
 
+// failedLately reports whether a message to a peer has failed within detourTime.
+func (c *couriers) failedLately(peer p2p.NodeID, now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	since, avoided := c.detours[peer]
+	return avoided && now.Sub(since) < detourTime
+}
+
 func (c *couriers) failed(peer p2p.NodeID, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.detours[peer] = now
 }
 
-// heard notes that a peer has reached this node.
+// heard records that a peer has reached this node.
 func (c *couriers) heard(peer p2p.NodeID, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

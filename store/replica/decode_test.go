@@ -79,6 +79,26 @@ func TestAPackedBatchStandsForNoMoreThanAMessageHolds(t *testing.T) {
 	}
 }
 
+func FuzzDecodeBundle(f *testing.F) {
+	b := batch{coordinator: "node-a", number: 7, ring: 8, deltas: []delta{someDelta()}}
+	bundle, _ := encodeBundle([]envelope{{b.append(nil, packedBatch), &delivery{}}, {message: []byte{ackMark, ackCopy}}})
+	f.Add(bundle)
+	f.Fuzz(func(t *testing.T, message []byte) {
+		parts, _, err := decodeBundle(message)
+		if err != nil || len(message) > bundleBytes/8 {
+			return
+		}
+		var queue []envelope
+		for _, part := range parts {
+			queue = append(queue, envelope{message: part})
+		}
+		bundle, _ := encodeBundle(queue)
+		if again, _, err := decodeBundle(bundle); err != nil || !reflect.DeepEqual(again, parts) {
+			t.Errorf("%v came back as %v, %v", parts, again, err)
+		}
+	})
+}
+
 func FuzzConsumeTouched(f *testing.F) {
 	d := someDelta()
 	f.Add(appendTouched(nil, packed(), d.touched(nil)))

@@ -5,9 +5,11 @@
 // The files, in the order in which a write meets them:
 //
 //	route.go, write.go, serve.go  find an owner for a read or a write, here or at a peer
+//	writemany.go    sends the writes of background work with one request for each coordinator
 //	applier.go      one goroutine merges queued work (work.go) and commits it in one sync
 //	txn.go          applies work to a snapshot and an overlay; gives a write its dot
 //	outbox.go       publishes batches to the owners and counts their acknowledgements
+//	courier.go      sends each peer its batches and acknowledgements, in bundles (bundle.go)
 //	pusher.go       sends batches directly if acknowledgements are late
 //	inbox.go        applies the batches of other owners and acknowledges them
 //	sync.go         compares version vectors and fetches exactly the missing dots

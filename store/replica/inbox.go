@@ -15,6 +15,8 @@ const Wire = 4
 
 // The protocol names of this package.
 const (
+	protoBundle   = "replica/bundle/4" // one-way: messages of protoMessage, see encodeBundle
+	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied; ends in Wire, see writeProtocol
 	protoMessage  = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
@@ -46,8 +48,7 @@ func writeProtocol(version int) string {
 	return fmt.Sprintf("%s/%d", protoWrite, version)
 }
 
-// ackMark begins a message with acknowledgements. No batch has this version. Both share a stream,
-// so that all that follows from a commit reaches a peer in one packet.
+// ackMark begins a message with acknowledgements. No batch has this version.
 const ackMark = 0
 
 func (s *Store) handleMessage(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
@@ -58,9 +59,7 @@ func (s *Store) handleMessage(ctx context.Context, from p2p.NodeID, message []by
 	return nil, nil
 }
 
-// receiveBatch applies a batch that was spread. It blocks while the applier's queue is full,
-// so that the excess is dropped on the way instead of accumulating here; a push or anti-entropy
-// delivers it later.
+// receiveBatch applies a batch that came by gossip or from an earlier build.
 func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
 	if s.guard.shuns(from, time.Now()) {
 		s.metrics.shunned.Inc()
@@ -71,17 +70,9 @@ func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
 		_ = s.malformed(from, err) // a published message has no reply
 		return
 	}
-	if b.coordinator == s.cfg.Self {
-		return
+	if b.coordinator != s.cfg.Self {
+		s.applyBatches([]*batch{b}, true)
 	}
-	s.noticeRing(b.coordinator, b.ring)
-	work := &remoteBatch{s: s, batch: b, done: func(err error) {
-		if err == nil {
-			s.acks.add(ackTo{b.coordinator, s.lagsIn(b)}, b.number)
-		}
-	}}
-	// If the store closes, the batch is not acknowledged and will be sent again.
-	_ = s.submit(s.ctx, work)
 }
 
 // handlePush applies a batch that was sent again. The reply, sent when the batch is
@@ -139,8 +130,9 @@ func ackKind(lags bool) byte {
 
 // ackTo is the destination of acknowledgements of one kind.
 type ackTo struct {
-	peer p2p.NodeID
-	lags bool
+	peer     p2p.NodeID
+	lags     bool
+	patience time.Duration // how long they may be held back
 }
 
 // acks collects the numbers of batches that have become durable here, to send them to
@@ -157,7 +149,7 @@ func (a acks) add(to ackTo, number uint64) {
 
 func (s *Store) flushAcks() {
 	for to, message := range s.acks {
-		s.send(to.peer, envelope{message: message})
+		s.send(to.peer, envelope{message: message}, to.patience)
 	}
 	clear(s.acks)
 }
@@ -170,8 +162,8 @@ func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([
 	}
 	now, lags := time.Now(), message[0] == ackLagging
 	s.couriers.heard(from, now)
-	if c := s.couriers.of(from); c != nil && len(message) == 1 {
-		c.urge()
+	if len(message) == 1 {
+		s.couriers.flush(from)
 	}
 	for message = message[1:]; len(message) > 0; message = message[8:] {
 		s.outbox.acked(binary.BigEndian.Uint64(message), from, lags, now, s.alive)

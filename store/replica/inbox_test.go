@@ -6,7 +6,6 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"grapevine/p2p"
 )
@@ -33,14 +32,14 @@ func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
 		s := &Store{cfg: Config{Transport: halfReachable{dark: "dark", sent: sent}}, log: slog.New(slog.DiscardHandler)}
-		s.acks, s.couriers.queues, s.couriers.detours = acks{}, map[p2p.NodeID]*courier{}, map[p2p.NodeID]time.Time{}
+		s.acks, s.couriers = acks{}, newCouriers()
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {
 			s.acks.add(ackTo{peer: "dark"}, number)
 			s.acks.add(ackTo{peer: "bright"}, number)
 			s.flushAcks()
 			synctest.Wait()
-			if want := []byte{ackMark, ackCopy, 0, 0, 0, 0, 0, 0, 0, byte(number)}; !slices.Equal(<-sent, want) {
+			if want := []byte{bundlePatient, 10, ackMark, ackCopy, 0, 0, 0, 0, 0, 0, 0, byte(number)}; !slices.Equal(<-sent, want) {
 				t.Errorf("acknowledgement %d is another", number)
 			}
 		}

@@ -14,8 +14,8 @@ const (
 	maxUnacked    = 32 << 20  // bytes of batches kept for pushing
 	window        = 4 << 20   // publishing waits while more bytes are unacknowledged
 	windowWait    = 250 * time.Millisecond
-	deliveryLife  = 10 * time.Second // after this only anti-entropy delivers a batch
-	minAckTimeout = linger + 25*time.Millisecond
+	deliveryLife  = 10 * time.Second     // after this only anti-entropy delivers a batch
+	minAckTimeout = 3 * backgroundLinger // a batch and its acknowledgement may both be held back
 	maxAckTimeout = time.Second
 	pushers       = 8 // concurrent direct pushes to one peer
 )
@@ -23,10 +23,10 @@ const (
 // delivery is a batch on its way to the other owners of its partitions. It accepts more
 // deltas until it is sealed, so batches grow when publishing is slow.
 type delivery struct {
-	topic  *ownerSet
-	batch  batch
-	size   int  // bytes: estimated while open, then those of message
-	forAll bool // a write in it waits for more than one peer
+	topic   *ownerSet
+	batch   batch
+	size    int     // bytes: estimated while open, then those of message
+	urgency urgency // of its most urgent write
 
 	message []byte        // nil while open
 	sent    time.Time     // when it was sealed
@@ -44,15 +44,24 @@ type delivery struct {
 // regard to their clients. Few wait longer.
 const nudgeAfter = 50 * time.Millisecond
 
-func newDelivery(set *ownerSet, b batch) *delivery {
+func newDelivery(set *ownerSet, b batch, u urgency) *delivery {
 	d := &delivery{
-		topic: set, batch: b, sealed: make(chan struct{}),
+		topic: set, batch: b, urgency: u, sealed: make(chan struct{}),
 		acked: map[p2p.NodeID]bool{}, progress: make(chan struct{}),
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.nudge = time.AfterFunc(nudgeAfter, d.recheck)
+	if u != background {
+		d.nudge = time.AfterFunc(nudgeAfter, d.recheck)
+	}
 	return d
+}
+
+// awaited reports whether a client may still wait for an acknowledgement of a sealed delivery.
+func (d *delivery) awaited() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.urgency == allPeers || d.urgency == onePeer && !d.copied
 }
 
 // wakesSoon reports whether every progress so far will be closed within nudgeAfter.
@@ -103,7 +112,7 @@ func (d *delivery) ack(from p2p.NodeID, counts bool) (first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first = len(d.acked) == 0
-	if i := slices.Index(d.topic.owners, from); counts && i >= 0 && !d.copied {
+	if i := slices.Index(d.topic.owners, from); counts && i >= 0 && !d.copied && d.urgency != background {
 		d.copied = true
 		d.topic.quickest.Store(&d.topic.owners[i])
 	}
@@ -179,13 +188,13 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 	d = o.open[set]
 	if d == nil || d.size+size > maxBatchBytes {
 		o.next++
-		d = newDelivery(set, start())
+		d = newDelivery(set, start(), l.urgency)
 		d.batch.number = o.next
 		o.pending[o.next], o.open[set], isNew = d, d, true
 		o.order = append(o.order, d)
 	}
 	d.batch.deltas = append(d.batch.deltas, l.delta)
-	d.forAll = d.forAll || !l.needsOnePeer
+	d.urgency = min(d.urgency, l.urgency)
 	d.size += size
 	o.bytes += size
 	return d, isNew
@@ -331,8 +340,8 @@ func (o *outbox) roomy() bool {
 	return o.bytes <= window
 }
 
-// publish sends the writes that this node coordinated, batched by owner set, and leaves those to
-// the publisher that may have to wait. It sets their deliveries before the writes are told that
+// publish gives the writes that this node coordinated to the couriers, as one batch for each owner set,
+// or to the publisher if they may have to wait. It sets their deliveries before the writes are told that
 // they are durable.
 func (s *Store) publish(group []work) {
 	place := s.placement.Load()

@@ -118,7 +118,7 @@ type Store struct {
 	outbox     *outbox
 	publishing chan *delivery
 	acks       acks
-	couriers   couriers
+	couriers   *couriers
 	inquiries  inquiries
 	topics     *topics
 	ringGossip p2p.Topic
@@ -156,7 +156,7 @@ func Open(cfg Config) (*Store, error) {
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
 		known: make(chan struct{}), adopting: make(chan struct{}, 1), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
-		acks: acks{}, couriers: couriers{queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{}},
+		acks: acks{}, couriers: newCouriers(),
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
 		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
 		feeds: feeds{to: map[p2p.NodeID]*feed{}}, cache: must(rowcache.New(cacheBytes)), subscriber: newSubscriber(),
@@ -231,6 +231,7 @@ func (s *Store) register() {
 	t.Handle(protoRing, s.guarded(s.handleRing))
 	t.Handle(protoAck, s.guarded(s.afterJoin(s.handleAck)))
 	t.Handle(protoMessage, s.guarded(s.afterJoin(s.handleMessage)))
+	t.Handle(protoBundle, s.guarded(s.afterJoin(s.handleBundle)))
 	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
 	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
 	handle(s, protoSync, s.handleSync)
@@ -248,6 +249,7 @@ func (s *Store) register() {
 	for version := range Wire {
 		handle(s, writeProtocol(version+1), unlessDraining(s, s.handleWrite))
 	}
+	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
 	handle(s, protoRestore, s.handleRestore)
 }
 

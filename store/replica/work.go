@@ -9,19 +9,28 @@ import (
 
 // localWrite is a client's write that this node coordinates.
 type localWrite struct {
-	partition    store.Partition
-	write        store.Write
-	revival      *revival // of rows of a backup, instead of write
-	bytes        int64
-	needsOnePeer bool          // it waits for one other copy at most
-	asHint       bool          // this node does not own the partition
-	blind        bool          // and lacks writes of the client's session
-	done         chan struct{} // closed when the fields below are final
+	partition store.Partition
+	write     store.Write
+	revival   *revival // of rows of a backup, instead of write
+	bytes     int64
+	urgency   urgency
+	asHint    bool          // this node does not own the partition
+	blind     bool          // and lacks writes of the client's session
+	done      chan struct{} // closed when the fields below are final
 
 	delta    delta
 	delivery *delivery
 	err      error
 }
+
+// urgency says which copies of a write are sent without delay. Lower values are more urgent.
+type urgency uint8
+
+const (
+	allPeers   urgency = iota // its client may wait for every copy
+	onePeer                   // its client waits for one other copy at most
+	background                // no client waits for it
+)
 
 func newLocalWrite(p store.Partition, w store.Write, bytes int) *localWrite {
 	return &localWrite{partition: p, write: w, bytes: int64(bytes), done: make(chan struct{})}

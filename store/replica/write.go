@@ -135,7 +135,9 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	}
 	s.lastLocal.Store(int64(time.Since(s.started)))
 	local, wanted := newLocalWrite(p, w, size), s.wantedCopies(durability)
-	local.needsOnePeer = wanted <= 2
+	if wanted <= 2 {
+		local.urgency = onePeer
+	}
 	if err := s.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}

@@ -14,6 +14,14 @@ import (
 // replica is the replica in all dots of a Store.
 const replica causal.Replica = 1
 
+// WriteMany implements store.Rows.
+func (s *Store) WriteMany(ctx context.Context, ws []store.Write, _ bool, done func(int, error)) {
+	for i, w := range ws {
+		_, err := s.Write(ctx, w)
+		done(i, err)
+	}
+}
+
 // Write implements store.Rows. Like the real store, it refuses a write that spans
 // partitions or names a row twice.
 func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error) {

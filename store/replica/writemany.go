@@ -1,0 +1,218 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+const (
+	// consignmentBytes bounds the estimated size of the writes in one request.
+	consignmentBytes = 2 * store.MaxWrite
+	// singleWriters bounds the concurrent writes of a consignment that are made one by one.
+	singleWriters = 64
+	// deathNotice is about how long the failure detector takes.
+	deathNotice = 1500 * time.Millisecond
+)
+
+// consignment is the writes of one call of WriteMany that go to one coordinator or, if node is "",
+// that are made one by one.
+type consignment struct {
+	node   p2p.NodeID
+	writes []store.Write
+	places []int // of the writes in the call
+	bytes  int
+}
+
+// WriteMany implements store.Rows. A write that its coordinator has certainly not applied is
+// repeated with Write, which tries the other owners, keeps hints and speaks to earlier builds.
+func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, done func(int, error)) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	for _, c := range s.consign(ws) {
+		all.Go(func() {
+			applied, err := s.writeAt(ctx, c, urgent)
+			singles, _ := groupWithLimit(ctx, singleWriters)
+			for i, w := range c.writes {
+				if err != nil || applied != nil && applied[i] {
+					done(c.places[i], err)
+					continue
+				}
+				singles.Go(func() error {
+					_, err := s.Write(ctx, w)
+					done(c.places[i], err)
+					return nil
+				})
+			}
+			_ = singles.Wait() // its functions return no errors
+		})
+	}
+}
+
+// consign divides writes among their coordinators.
+func (s *Store) consign(ws []store.Write) (all []*consignment) {
+	coordinator, open := s.coordinators(), map[p2p.NodeID]*consignment{}
+	for i, w := range ws {
+		var node p2p.NodeID
+		p, size, err := s.checkWrite(w)
+		if err == nil && !w.Serial {
+			node = coordinator(p)
+		}
+		c := open[node]
+		if c == nil || c.bytes+size > consignmentBytes {
+			c = &consignment{node: node}
+			open[node], all = c, append(all, c)
+		}
+		c.writes, c.places, c.bytes = append(c.writes, w), append(c.places, i), c.bytes+size
+	}
+	return all
+}
+
+// coordinators returns a function that chooses the coordinator of a partition: this node if it can,
+// else the first healthy owner that follows it in the order of ids, else "". So few peers get all
+// writes, each node prefers different ones, and a removal goes to the owner that took the put.
+func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
+	place, now := s.placement.Load(), time.Now()
+	if place == nil {
+		return func(store.Partition) p2p.NodeID { return "" }
+	}
+	at, _ := slices.BinarySearch(place.owners, s.cfg.Self)
+	order := slices.DeleteFunc(slices.Concat(place.owners[at:], place.owners[:at]), func(node p2p.NodeID) bool {
+		return !s.alive(node) || s.couriers.failedLately(node, now) || s.cfg.Router.Ejected(OpWrite, node)
+	})
+	return func(p store.Partition) p2p.NodeID {
+		if s.serves(p) {
+			return s.cfg.Self
+		}
+		return place.firstOwner(p, order, func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) })
+	}
+}
+
+// writeAt has the writes of a consignment coordinated, and reports which were applied; nil means
+// none. After an error any of them may have been.
+func (s *Store) writeAt(ctx context.Context, c *consignment, urgent bool) (applied []bool, err error) {
+	switch c.node {
+	case "":
+		return nil, nil
+	case s.cfg.Self:
+		return s.writeManyHere(ctx, c.writes, urgent), nil
+	}
+	within, cancel := context.WithTimeout(ctx, writeAttempt)
+	defer cancel()
+	defer time.AfterFunc(deathNotice, func() {
+		if !s.alive(c.node) || s.couriers.failedLately(c.node, time.Now()) {
+			cancel()
+		}
+	}).Stop()
+	err = s.call(within, c.node, protoWrites, encodeWrites(c.writes, urgent), &applied)
+	switch {
+	case err == nil && len(applied) == len(c.writes):
+		return applied, nil
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case errors.Is(err, p2p.ErrTooLarge), passOver(err) && !errors.Is(err, p2p.ErrLost):
+		for _, w := range c.writes {
+			s.refusals.note(c.node, s.partitionOf(w.Mutations[0].Key.Slot), time.Now())
+		}
+		return nil, nil
+	}
+	s.couriers.failed(c.node, time.Now())
+	return nil, store.ErrUncertain // as in writeRemote, no other owner may be tried
+}
+
+// writeManyHere coordinates writes, and reports which it has applied. It queues all before it waits
+// for the first, so that they share a commit and their messages.
+func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool) (applied []bool) {
+	queued := make([]*localWrite, len(ws))
+	unproven := !s.identity.now().proven && s.awaitingProof.Load() // see awaitProof
+	for i, w := range ws {
+		p, size, err := s.checkWrite(w)
+		if err != nil || !s.placement.Load().own[p] || !s.serves(p) || unproven {
+			continue
+		}
+		if queued[i] = newLocalWrite(p, w, size); urgent {
+			queued[i].urgency = onePeer
+		} else {
+			queued[i].urgency = background
+		}
+	}
+	s.lastLocal.Store(int64(time.Since(s.started)))
+	for i, local := range queued {
+		if local != nil && s.submit(ctx, local) != nil {
+			queued[i] = nil
+		}
+	}
+	for _, local := range queued {
+		if local != nil {
+			<-local.done
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, copiesWait)
+	defer cancel()
+	applied = make([]bool, len(ws))
+	for i, local := range queued {
+		if applied[i] = local != nil && local.err == nil; applied[i] {
+			_, _ = s.waitCopies(ctx, store.Receipt{}, local.delivery, store.Default) // any number suffices
+		}
+	}
+	return applied
+}
+
+// writesRequest has writes for the receiver to coordinate. The reply says of each whether it was applied.
+type writesRequest struct {
+	Urgent bool         `cbor:"1,keyasint,omitempty"`
+	Keys   []byte       `cbor:"2,keyasint"` // a packed keyList, of all mutations
+	Writes [][]mutation `cbor:"3,keyasint"`
+}
+
+// mutation is a store.Mutation without its key and the names of its fields.
+type mutation struct {
+	_      struct{} `cbor:",toarray"`
+	Op     store.Op
+	If     store.Condition
+	Value  []byte
+	Fields []store.FieldValue
+	Ends   []causal.Dot
+}
+
+func encodeWrites(ws []store.Write, urgent bool) writesRequest {
+	request, keys := writesRequest{Urgent: urgent, Writes: make([][]mutation, len(ws))}, packed()
+	for i, w := range ws {
+		request.Writes[i] = make([]mutation, len(w.Mutations))
+		for j, m := range w.Mutations {
+			request.Keys = keys.append(request.Keys, m.Key)
+			request.Writes[i][j] = mutation{Op: m.Op, If: m.If, Value: m.Value, Fields: m.Fields, Ends: m.Ends}
+		}
+	}
+	return request
+}
+
+func (r writesRequest) decode() (ws []store.Write, err error) {
+	ws, keys, bytes := make([]store.Write, len(r.Writes)), packed(), 0
+	for i, ms := range r.Writes {
+		ws[i].Mutations = make([]store.Mutation, len(ms))
+		for j, m := range ms {
+			var k store.Key
+			k, r.Keys, err = keys.consume(r.Keys)
+			if bytes += len(k.Sort); err != nil || bytes > consignmentBytes {
+				return nil, errMalformed
+			}
+			ws[i].Mutations[j] = store.Mutation{Key: k, Op: m.Op, If: m.If, Value: m.Value, Fields: m.Fields, Ends: m.Ends}
+		}
+	}
+	return ws, nil
+}
+
+func (s *Store) handleWrites(ctx context.Context, _ p2p.NodeID, request writesRequest) ([]bool, error) {
+	ws, err := request.decode()
+	if err != nil {
+		return nil, err
+	}
+	return s.writeManyHere(ctx, ws, request.Urgent), nil
+}
