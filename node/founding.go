@@ -42,6 +42,9 @@ func (n *Node) answerWaits(context.Context, p2p.NodeID, []byte) ([]byte, error) 
 	return json.Marshal(n.deps.Founders())
 }
 
+// mayFound reports whether this node may start a cluster if it meets none.
+func (n *Node) mayFound() bool { return n.deps.Founders != nil && !n.cfg.Edge && !n.deps.Rejoins }
+
 // foundTogether starts the cluster if this node is the one to do it, unless it finds one
 // first.
 func (n *Node) foundTogether(ctx context.Context) {

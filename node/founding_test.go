@@ -2,16 +2,23 @@ package node_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/store/memdb"
 )
 
 // clusterOf returns the id of the cluster that a node is in, once it is ready.
@@ -113,6 +120,32 @@ func TestNodesAtNewAddressesLearnFromTheStatusWhichToJoin(t *testing.T) {
 			err = fmt.Errorf("%+v", o.Problems)
 		}
 		return err
+	})
+}
+
+func TestAFirstNodeRecordsNoProblemWhileItWaitsToStartItsCluster(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		net := simnet.New(simnet.Options{})
+		defer net.Close()
+		self := net.Join("first", p2p.Addrs{Gossip: "first:7402"})
+		n, err := node.Assemble(config.Default("unused"), node.Deps{
+			Engine: memdb.New(), Transport: self.Transport(), Broadcaster: self.Broadcaster(), Members: self.Members(),
+			Secret: config.Secret{1}, Given: true, Founders: func() []string { return []string{"first:7402"} },
+		}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer n.Close()
+		time.Sleep(time.Minute)
+		r, reply := httptest.NewRequest(http.MethodGet, "/v1/cluster/events", nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+config.Secret{1}.OperatorToken())
+		n.Handler().ServeHTTP(reply, r)
+		var events struct{ Items []client.Event }
+		if err := json.Unmarshal(reply.Body.Bytes(), &events); err != nil || len(events.Items) == 0 ||
+			slices.ContainsFunc(events.Items, func(e client.Event) bool { return e.Kind == client.EventProblem }) {
+			t.Errorf("events: %s, %v", reply.Body, err)
+		}
 	})
 }
 

@@ -296,7 +296,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	}
 	n.parts.add("the replicated store", n.store.Close)
 	n.deps.Transport.Handle(protoWaits, n.answerWaits)
-	if n.deps.Founders != nil && !n.cfg.Edge && !n.deps.Rejoins && n.store.View() == nil {
+	if n.mayFound() && n.store.View() == nil {
 		n.parts.add("cluster bootstrap", until(n.foundTogether))
 	}
 	return nil
@@ -307,7 +307,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service)
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: texts,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat,
-		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Edge: n.cfg.Edge, Settings: n.cfg.Common(), Admin: n.deps.Admin,
+		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Founds: n.mayFound(), Edge: n.cfg.Edge, Settings: n.cfg.Common(), Admin: n.deps.Admin,
 		History:   n.deps.History,
 		Problems:  n.problems(n.startBackups(metrics)),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),

@@ -174,7 +174,7 @@ func (s *Service) judge(h *client.Health, down []absence, unserved int) {
 			h.Status = status
 		}
 	}
-	if r := h.Readiness; !r.Ready && r.Reason != leaving && r.Reason != left && r.Reason != draining {
+	if r := h.Readiness; !r.Ready && !slices.Contains([]string{founding, leaving, left, draining}, r.Reason) {
 		worse(client.HealthDegraded, client.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn()})
 	}
 	if s.cfg.Edge && h.RingState != "" {

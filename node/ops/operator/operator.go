@@ -48,6 +48,8 @@ type Config struct {
 	Started time.Time
 	// Joins reports whether the node was told to join others.
 	Joins func() bool
+	// Founds means that a node without a cluster starts one after a short wait, unless it Joins.
+	Founds bool
 	// Edge means that the node was told to keep no data.
 	Edge bool
 	// Admin is the URL at which the node answers operators; "" means that of the API.

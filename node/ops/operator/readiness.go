@@ -135,11 +135,13 @@ func (s *Service) Readiness(context.Context) client.Readiness {
 	return client.Readiness{Ready: true, SafeToRestartNext: len(why) == 0, WhyNot: why}
 }
 
-// Reasons for which a node that is leaving or stopping is not ready. It still serves
+// Reasons for which a node is not ready. One that is leaving or stopping still serves
 // requests, but other nodes should be preferred.
 const (
 	leaving = "the node is leaving the ring; try another node"
 	left    = "the node has left the ring; try another node"
+
+	founding = "the node is about to start a new cluster; try again in a few seconds"
 
 	cutOff = "this edge node cannot reach any storage node; check that the --join nodes are running"
 
@@ -153,6 +155,8 @@ func (s *Service) ready() (bool, string) {
 		return false, draining
 	case s.cfg.Stopping():
 		return false, "the node is stopping"
+	case s.cfg.Store.View() == nil && s.cfg.Founds && !s.cfg.Joins():
+		return false, founding
 	case s.cfg.Store.View() == nil:
 		return false, "the node has not reached its cluster yet; check that one of the --join nodes is running and has the same secret, and that the first " +
 			"node was started without --join. Several nodes with the same --join list form a cluster once more than half of them are running"
