@@ -54,3 +54,20 @@ func TestAReadMarkHasWhatItWasMadeOf(t *testing.T) {
 		t.Error("the mark says something else")
 	}
 }
+
+// Earlier releases read only the value of a notification, fail on a kind above 8, and show a
+// notification only if its id follows from its content.
+func TestEarlierReleasesSkipLaterKindsOfNotification(t *testing.T) {
+	t.Parallel()
+	user := social.NewID(7, at)
+	for _, kind := range []social.NotificationKind{social.NotifyQuote, social.NotifyPoll, social.NotifyEdit} {
+		told := schema.Told{Kind: kind, Actor: "actor", Post: "post"}
+		seen, err := schema.DecodeTold(born(schema.Notifying(user, "id", told).Value))
+		if err != nil || seen.Kind != social.NotifyMention || seen.ID(user, 1) == told.ID(user, 1) {
+			t.Errorf("%s is read as %+v, %v", kind, seen, err)
+		}
+		if schema.NotifyPreference(user, kind).Sort < schema.NotifyPreference(user, social.NotifyRepost).Sort {
+			t.Errorf("the preference for %s would displace one that they know", kind)
+		}
+	}
+}

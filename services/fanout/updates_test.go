@@ -1,0 +1,109 @@
+package fanout_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+func (w *world) wantNone(families ...store.Family) {
+	w.t.Helper()
+	synctest.Wait()
+	for _, f := range families {
+		if left := w.rows.Keys(f); len(left) > 0 {
+			w.t.Errorf("%s are left: %v", schema.KindOf(f).Name, left)
+		}
+	}
+}
+
+func TestAQuoteNotifiesTheAuthorWhoMaySeeIt(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.start(newLog(w), true, nil)
+		ann, bob := w.signUp("ann"), w.signUp("bob")
+		post := w.post(ann, social.NewPost{Text: "hello"})
+		w.post(ann, social.NewPost{Text: "own", Quote: post})
+		w.post(bob, social.NewPost{Text: "hidden", Quote: post, Visibility: social.Followers})
+		quote := w.post(bob, social.NewPost{Text: "look", Quote: post})
+		w.wantTold(ann, "quoted", "quote by bob*")
+		if n, err := w.notify().Unread(t.Context(), ann); n != 1 {
+			t.Errorf("%d are unread, %v", n, err)
+		}
+		w.must(w.posts.Delete(t.Context(), bob, quote))
+		w.wantTold(ann, "after the quote was deleted")
+		w.must(w.posts.Delete(t.Context(), ann, post))
+		w.wantNone(schema.FamilyQuote, schema.FamilyNotification)
+	})
+}
+
+func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
+	inBubble(t, func(w *world) {
+		l, ctx := newLog(w), t.Context()
+		w.start(l, true, nil)
+		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
+		post := w.post(ann, social.NewPost{Text: "hello"})
+		edit := func(to string) {
+			tick()
+			_, err := w.posts.Edit(ctx, ann, post, to)
+			w.must(err)
+			tick()
+		}
+		l.hold(true) // so that the edit overtakes the row beside the post
+		w.must(w.posts.Repost(ctx, bob, post))
+		edit("one")
+		w.must(w.posts.Repost(ctx, eve, post))
+		l.hold(false)
+		w.rest()
+		w.wantTold(bob, "reposted before", "edit by ann*")
+		w.wantTold(eve, "reposted afterwards")
+		first := w.rowsOf(schema.FamilyNotification, bob)
+		edit("two")
+		w.wantTold(eve, "edited again", "edit by ann*")
+		if now := w.rowsOf(schema.FamilyNotification, bob); len(now) != 1 || now[0] == first[0] {
+			t.Errorf("bob has %v after %v, want a new one", now, first)
+		}
+		w.must(w.posts.Unrepost(ctx, bob, post))
+		w.wantTold(bob, "after the repost was taken back")
+		w.must(w.posts.Delete(ctx, ann, post))
+		w.wantNone(schema.FamilyEdited, schema.FamilyNotification)
+	})
+}
+
+// held implements posts.Deadlines.
+type held struct{ store.Rows }
+
+func (h held) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
+	entries, _, err := h.ScanIndex(context.Background(), r)
+	return entries, err
+}
+
+func TestTheEndOfAPollNotifiesAuthorAndVotersEvenWithoutItsLeader(t *testing.T) {
+	inBubble(t, func(w *world) {
+		w.start(newLog(w), true, nil)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go w.posts.ClosePolls(ctx, held{w.rows}, func(store.Slot) bool { return false })
+		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
+		ask := func(open time.Duration) string {
+			id := w.post(ann, social.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(open)}})
+			w.must(w.posts.Vote(ctx, bob, id, []int{0}))
+			return id
+		}
+		later, soon := ask(time.Hour), ask(time.Minute)
+		time.Sleep(59 * time.Second)
+		w.wantTold(bob, "before the end")
+		time.Sleep(15 * time.Second)
+		w.wantTold(ann, "the author", "poll by ann*")
+		w.wantTold(bob, "a voter", "poll by ann*")
+		w.wantTold(eve, "another")
+		w.must(w.posts.Delete(ctx, ann, soon))
+		w.must(w.posts.Delete(ctx, ann, later))
+		w.rest()
+		w.bury()
+		w.wantNone(schema.FamilyPollDeadline, schema.FamilyPollEnded, schema.FamilyNotification)
+	})
+}
