@@ -51,7 +51,7 @@ type Config struct {
 	MaxUploadMB   int `name:"max-upload-mb" default:"100" placeholder:"N" help:"Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB."`
 	MaxMegapixels int `name:"max-megapixels" default:"50" placeholder:"N" help:"Maximum size of an image, in megapixels. Concurrent image processing shares about 10 MB of memory per megapixel of this limit."`
 
-	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks and link previews to reach loopback and private network addresses. By default only public addresses are allowed."`
+	WebhookAllowPrivate bool `name:"webhook-allow-private" help:"Allow webhooks, push messages and link previews to reach loopback and private network addresses. By default only public addresses are allowed."`
 	LinkPreviews        bool `name:"link-previews" help:"Enable link previews: when someone reads a post with a link, the node fetches the page's title and description. Off by default."`
 
 	SMTP             string `name:"smtp" placeholder:"URL" help:"SMTP server for email such as password resets: smtp://USER@HOST:587, which must support STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is written to the log, so anyone who can read the log can reset passwords."`
