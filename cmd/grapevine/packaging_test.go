@@ -78,7 +78,7 @@ func TestTheComposeFileStartsNodesAsTheCommandUnderstandsThem(t *testing.T) {
 func TestTheImageIsStaticNamesNoRootAndSetsWhatTheNodeReads(t *testing.T) {
 	t.Parallel()
 	text := packaged(t, "Dockerfile")
-	for _, want := range []string{"CGO_ENABLED=0", "FROM scratch", "USER 65532:65532", "./cmd/grapevine"} {
+	for _, want := range []string{"CGO_ENABLED=0", "FROM scratch", "USER 65532:65532", "./cmd/grapevine", "COPY --from=build /out/THIRD-PARTY-NOTICES.txt"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the Dockerfile lacks %s", want)
 		}

@@ -11,12 +11,15 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -tags nodynamic -ldflags '-s -w' -o /out/grapevine ./cmd/grapevine \
+    && go run ./.ci/notices /out/grapevine >/out/THIRD-PARTY-NOTICES.txt \
     && mkdir -m 700 /out/data
 
 FROM scratch
 COPY --from=build /out/grapevine /grapevine
+COPY --from=build /out/THIRD-PARTY-NOTICES.txt /usr/share/doc/grapevine/
 COPY --from=build --chown=65532:65532 /out/data /data
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY --from=build /usr/share/doc/ca-certificates/copyright /usr/share/doc/ca-certificates/
 USER 65532:65532
 ENV GRAPEVINE_DATA=/data GRAPEVINE_HTTP=0.0.0.0:7400
 VOLUME /data

@@ -12,7 +12,8 @@ description: |
   API, served by every node, without a master or a database server.
 recommends: [ca-certificates] # for webhooks and link previews
 contents:
-  - {src: "${PROGRAM}", dst: /usr/bin/grapevine, expand: true}
+  - {src: "${BUILD}/grapevine", dst: /usr/bin/grapevine, expand: true}
+  - {src: "${BUILD}/THIRD-PARTY-NOTICES.txt", dst: /usr/share/doc/grapevine/THIRD-PARTY-NOTICES.txt, expand: true}
   - {src: cmd/grapevine/packaging/grapevine.yaml, dst: /etc/grapevine/grapevine.yaml, type: config|noreplace}
   - {src: cmd/grapevine/packaging/grapevine.service, dst: /usr/lib/systemd/system/grapevine.service}
   - {src: cmd/grapevine/packaging/alerts.yaml, dst: /usr/share/doc/grapevine/alerts.yaml}

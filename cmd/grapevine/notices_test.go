@@ -1,0 +1,41 @@
+package main
+
+import (
+	"debug/buildinfo"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+func TestTheNoticesCoverEverythingInTheBinary(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the program")
+	}
+	t.Parallel()
+	program := build(t)
+	generate := exec.CommandContext(t.Context(), "go", "run", "./.ci/notices", program)
+	generate.Dir, generate.Stderr = "../..", os.Stderr
+	out, err := generate.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	info, err := buildinfo.ReadFile(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{
+		"Go runtime and standard library " + info.GoVersion + " (LICENSE)",
+		"(lib/LICENSE.libheif)", "(lib/LICENSE.libde265)", "(lib/Makefile)", "(lib/LICENSE.aom)",
+		"GNU LESSER GENERAL PUBLIC LICENSE", "GNU GENERAL PUBLIC LICENSE",
+		"Leon Sorokin", // uPlot
+	}
+	for _, m := range info.Deps {
+		want = append(want, "\n"+m.Path+" "+m.Version+" (")
+	}
+	for _, text := range want {
+		if !strings.Contains(string(out), text) {
+			t.Errorf("the notices lack %q", text)
+		}
+	}
+}
