@@ -42,6 +42,15 @@ func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string
 	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{}, cut)
 }
 
+// Quotes lists the posts that quote one, as far as the viewer may see them, newest first.
+func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error) {
+	v, err := s.resolveOne(ctx, viewer, id)
+	if err != nil {
+		return social.Page[*social.Post]{}, err
+	}
+	return s.listed(ctx, viewer, schema.FamilyQuote, v.subject().post.ID, social.PostFilter{Unmuted: true, Context: social.InThread}, cut)
+}
+
 // Pin shows a post of who at the top of the profile. It fails with Conflict beyond social.MaxPins.
 func (s *Service) Pin(ctx context.Context, who social.Identity, id string) error {
 	p, err := s.own(ctx, who, id)
@@ -76,7 +85,7 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 		store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op}))
 }
 
-// listed returns a page of the posts that a user's rows of a family name, newest first.
+// listed returns a page of the posts that the rows of a family under a user or post name, newest first.
 func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	return schema.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {

@@ -3,8 +3,8 @@ package mastodon
 import "grapevine/services/social"
 
 func (f *Front) discoveryRoutes() {
-	f.handle("GET /api/v1/trends", visitor, "", f.trendingTags)
-	f.handle("GET /api/v1/trends/tags", visitor, "", f.trendingTags)
+	f.handle("GET /api/v1/trends", visitor, "read:statuses", f.trendingTags)
+	f.handle("GET /api/v1/trends/tags", visitor, "read:statuses", f.trendingTags)
 	f.handle("GET /api/v1/suggestions", member, "read:accounts", func(c *call) (any, error) { return c.suggested() })
 	f.handle("GET /api/v2/suggestions", member, "read:accounts", f.suggestions)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"grapevine/node/front/gateway"
@@ -21,7 +22,8 @@ var paramNames = map[string]string{
 func (f *Front) WriteError(x *gateway.Exchange, e *gateway.Error) {
 	status, text := e.Status, e.Detail
 	if e.Field != "" {
-		text = cmp.Or(paramNames[e.Field], e.Field) + ": " + text
+		field, _, _ := strings.Cut(e.Field, "[") // without an index
+		text = cmp.Or(paramNames[field], e.Field) + ": " + text
 	}
 	switch h := x.Header(); status {
 	case http.StatusConflict: // apps know only 422 for what cannot be done

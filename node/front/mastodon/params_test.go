@@ -45,7 +45,7 @@ func TestParametersMeanTheSameInEveryEncoding(t *testing.T) {
 		{query: "id=%", want: "invalid escape"},
 		{kind: "application/json", body: "[1]", want: "one JSON object"},
 		{body: "{}{}", want: "one JSON object"},
-		{kind: "multipart/form-data; boundary=b", body: form[:60], want: "form"},
+		{kind: "multipart/form-data; boundary=b", body: form[:53], want: "form"},
 	} {
 		var in sampleInput
 		all, err := parseParams(c.query, c.kind, []byte(c.body))

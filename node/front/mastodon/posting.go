@@ -76,6 +76,9 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 		return n, social.InvalidField("status", "must not be empty, unless the post has media")
 	}
 	if len(in.Poll.Options) > 0 {
+		if in.Poll.ExpiresIn <= 0 {
+			return n, social.InvalidField("poll[expires_in]", "must be the number of seconds for which the poll is open")
+		}
 		n.Poll = &social.NewPoll{Options: in.Poll.Options, Multiple: in.Poll.Multiple, EndsAt: at.Add(time.Duration(in.Poll.ExpiresIn) * time.Second)}
 	}
 	if in.Visibility == "" || in.Language == "" || in.Sensitive == nil {

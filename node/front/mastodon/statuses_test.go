@@ -123,6 +123,7 @@ func TestThreadsQuotesAndPolls(t *testing.T) {
 	last := ada.publish("why?", "in_reply_to_id", answer)
 	ada.await(statuses+"/"+answer+"/context", "descendants.*.id", last).has("ancestors.*.id", root, "descendants.0.in_reply_to_account_id", bob.id)
 	bob.post(statuses, object{"status": "look", "quoted_status_id": root}).has("quote.state", "accepted", "quote.quoted_status.account.id", ada.id)
+	ada.await(statuses+"/"+root+"/quotes", "*.account.id", bob.id)
 	bob.get(statuses+"?id[]="+last+"&id[]=1&id[]="+root).has("*.id", last+" "+root)
 	bob.post("/api/v1/polls/"+root+"/votes", url.Values{"choices[]": {"1"}}).has("voted", true, "own_votes.*", 1, "options.*.votes_count", "0 1")
 	ada.await("/api/v1/polls/"+root, "votes_count", 1)

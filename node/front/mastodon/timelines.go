@@ -13,6 +13,7 @@ func (f *Front) timelineRoutes() {
 	f.handle("GET /api/v1/timelines/tag/{tag}", visitor, "read:statuses", f.tagTimeline)
 	f.handle("GET /api/v1/timelines/list/{id}", member, "read:lists", f.listTimeline)
 	f.handle("GET /api/v1/accounts/{id}/statuses", visitor, "read:statuses", f.accountTimeline)
+	f.handle("GET /api/v1/statuses/{id}/quotes", member, "read:statuses", f.quoteTimeline)
 }
 
 // postPage is a page of posts, as services return it.
@@ -39,6 +40,10 @@ func (f *Front) listTimeline(c *call) (any, error) {
 	return c.timeline(func(cut social.Cut) (postPage, error) {
 		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{}, cut)
 	})
+}
+
+func (f *Front) quoteTimeline(c *call) (any, error) {
+	return c.timeline(func(cut social.Cut) (postPage, error) { return f.Posts.Quotes(c.ctx, c.who, c.id(), cut) })
 }
 
 // publicInput filters public timelines. All posts are local.

@@ -15,7 +15,7 @@ func (f *Front) unsupportedRoutes() {
 		{"accounts/{id}/featured_tags", anyone, ""},
 		{"accounts/{id}/endorsements", anyone, ""},
 		{"accounts/{id}/identity_proofs", anyone, ""},
-		{"announcements", member, ""},
+		{"announcements", member, "read:accounts"},
 		{"domain_blocks", member, "read:blocks"},
 		{"endorsements", member, "read:accounts"},
 		{"featured_tags", member, "read:accounts"},
@@ -41,8 +41,8 @@ func (f *Front) unsupportedRoutes() {
 		{"POST", "tags/{id}/unfeature", "write:accounts", "featured hashtags"},
 		{"PUT", "statuses/{id}/interaction_policy", "write:statuses", "limiting who may quote a post"},
 		{"POST", "statuses/{id}/quotes/{quote}/revoke", "write:statuses", "revoking quotes"},
-		{"POST", "statuses/{id}/translate", "read:statuses", "translation"},
-		{"DELETE", "suggestions/{id}", "read:accounts", "dismissing suggestions"},
+		{"POST", "statuses/{id}/translate", "write:statuses", "translation"},
+		{"DELETE", "suggestions/{id}", "write:accounts", "dismissing suggestions"},
 	} {
 		f.handle(r.method+" /api/v1/"+r.path, member, r.scope, func(*call) (any, error) { return nil, unsupported(r.what) })
 	}

@@ -1,0 +1,260 @@
+package mastodon_test
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/front/mastodon"
+	"grapevine/services/social"
+)
+
+// subject says what the test of who sees what puts into a route.
+type subject int
+
+const (
+	nothing     subject = iota // it is asked once
+	hiddenThing                // each id that the viewer may not know; the reply must be that for an unused id
+	anyPost                    // as hiddenThing, and also each post that the viewer may see
+	theAuthor                  // the id of the account that has the secrets
+	theTag                     // the hashtag in all its posts
+	elsewhere                  // it is not asked, for the reason given
+)
+
+// visibilityRule covers routes that are asked alike. Routes are separated by commas and begin with
+// /api/v1/ unless they begin with a slash. In the query, ID stands for the subject.
+type visibilityRule struct {
+	subject
+	method, routes, query string
+}
+
+var visibilityRules = []visibilityRule{
+	{anyPost, "GET", "statuses/{id}, statuses/{id}/context, statuses/{id}/history, statuses/{id}/source, statuses/{id}/quotes", ""},
+	{anyPost, "GET", "statuses/{id}/favourited_by, statuses/{id}/reblogged_by, polls/{id}, statuses, accounts", "id[]=ID"},
+	{hiddenThing, "POST", "statuses/{id}/favourite, statuses/{id}/unfavourite, statuses/{id}/reblog, statuses/{id}/unreblog", ""},
+	{hiddenThing, "POST", "statuses/{id}/bookmark, statuses/{id}/unbookmark, statuses/{id}/pin, statuses/{id}/unpin, polls/{id}/votes", "choices[]=0"},
+	{hiddenThing, "POST", "statuses", "status=x&in_reply_to_id=ID"},
+	{hiddenThing, "POST", "statuses", "status=x&quoted_status_id=ID"},
+	{hiddenThing, "POST", "statuses", "media_ids[]=ID"},
+	{hiddenThing, "POST", "reports", "account_id=AUTHOR&status_ids[]=ID"},
+	{hiddenThing, "POST", "lists/{id}/accounts", "account_ids[]=AUTHOR"},
+	{hiddenThing, "GET", "media/{id}, scheduled_statuses/{id}, lists/{id}, lists/{id}/accounts, timelines/list/{id}", ""},
+	{hiddenThing, "PUT", "statuses/{id}, media/{id}, scheduled_statuses/{id}, lists/{id}", "status=x&description=x&title=x&scheduled_at=2001-01-01T00:00:00Z"},
+	{hiddenThing, "DELETE", "statuses/{id}, media/{id}, scheduled_statuses/{id}, lists/{id}, lists/{id}/accounts", "account_ids[]=AUTHOR"},
+	{hiddenThing, "POST", "statuses/{id}/mute, statuses/{id}/unmute, conversations/{id}/read, conversations/{id}/unread", ""},
+	{hiddenThing, "GET", "notifications/{id}, /api/v2/notifications/{id}, /api/v2/notifications/{id}/accounts", ""},
+	{hiddenThing, "POST", "notifications/{id}/dismiss, /api/v2/notifications/{id}/dismiss", ""},
+	{hiddenThing, "GET", "filters/{id}, /api/v2/filters/{id}, /api/v2/filters/{id}/{part}, /api/v2/filters/keywords/{id}, /api/v2/filters/statuses/{id}", ""},
+	{hiddenThing, "POST", "/api/v2/filters/{id}/keywords, /api/v2/filters/{id}/statuses", "keyword=x&status_id=ID"},
+	{hiddenThing, "PUT", "filters/{id}, /api/v2/filters/{id}, /api/v2/filters/keywords/{id}", "phrase=x&keyword=x&title=x"},
+	{hiddenThing, "PATCH", "filters/{id}, /api/v2/filters/{id}, /api/v2/filters/keywords/{id}", "phrase=x&keyword=x&title=x"},
+	{hiddenThing, "DELETE", "conversations/{id}, filters/{id}, /api/v2/filters/{id}, /api/v2/filters/keywords/{id}, /api/v2/filters/statuses/{id}", ""},
+
+	{theAuthor, "GET", "accounts/{id}, accounts/{id}/statuses, accounts/{id}/followers, accounts/{id}/following, accounts/{id}/lists", ""},
+	{theAuthor, "GET", "accounts/{id}/statuses", "pinned=true"},
+	{theAuthor, "GET", "accounts/{id}/statuses", "only_media=true"},
+	{theAuthor, "GET", "accounts/relationships, accounts/familiar_followers", "id[]=ID"},
+	{theAuthor, "POST", "accounts/{id}/follow, accounts/{id}/unfollow, accounts/{id}/block, accounts/{id}/unblock, accounts/{id}/mute, accounts/{id}/unmute", ""},
+	{theAuthor, "POST", "accounts/{id}/remove_from_followers, follow_requests/{id}/authorize, follow_requests/{id}/reject", ""},
+	{theTag, "GET", "timelines/tag/{tag}, tags/{id}, /api/v2/search, accounts/search, accounts/lookup", "q=ID&acct=ID"},
+	{theTag, "POST", "tags/{id}/follow, tags/{id}/unfollow", ""},
+
+	{nothing, "GET", "timelines/home, timelines/public, favourites, bookmarks, scheduled_statuses, lists, blocks, mutes, follow_requests, followed_tags", ""},
+	{nothing, "GET", "accounts/verify_credentials, preferences, directory, trends, trends/tags, suggestions, /api/v2/suggestions, apps/verify_credentials", ""},
+	{nothing, "GET", "instance, /api/v2/instance, instance/rules, instance/extended_description, instance/activity, streaming/health, /oauth/userinfo", ""},
+	{nothing, "GET", "/.well-known/nodeinfo, /.well-known/oauth-authorization-server, /nodeinfo/2.0, /nodeinfo/2.0.json, /nodeinfo/2.1, /nodeinfo/2.1.json", ""},
+	{nothing, "GET", "/avatars/original/missing.png, /headers/original/missing.png", ""},
+	{nothing, "POST", "accounts, lists, media, /api/v2/media, /oauth/userinfo", ""},
+	{nothing, "GET", "notifications, notifications/unread_count, notifications/requests, notifications/requests/merged, conversations, markers, push/subscription", ""},
+	{nothing, "GET", "/api/v2/notifications, /api/v2/notifications/unread_count, /api/v2/notifications/policy, filters, /api/v2/filters", ""},
+	{nothing, "POST", "notifications/clear, notifications/requests/accept, notifications/requests/dismiss, markers, push/subscription, filters, /api/v2/filters", ""},
+	{nothing, "PUT", "/api/v2/notifications/policy, push/subscription", ""},
+	{nothing, "PATCH", "accounts/update_credentials, /api/v2/notifications/policy, push/subscription", ""},
+	{nothing, "DELETE", "profile/avatar, profile/header, push/subscription", ""},
+
+	// These have the same reply for everyone.
+	{nothing, "GET", "custom_emojis, announcements, domain_blocks, endorsements, featured_tags, featured_tags/suggestions, trends/statuses, trends/links, timelines/link", ""},
+	{nothing, "GET", "accounts/{id}/featured_tags, accounts/{id}/endorsements, accounts/{id}/identity_proofs, peers/search, instance/peers, instance/domain_blocks", ""},
+	{nothing, "GET", "instance/translation_languages, instance/privacy_policy, instance/terms_of_service, instance/terms_of_service/{date}", ""},
+	{nothing, "POST", "accounts/{id}/endorse, accounts/{id}/unendorse, accounts/{id}/pin, accounts/{id}/unpin, accounts/{id}/note, announcements/{id}/dismiss, collections", ""},
+	{nothing, "POST", "domain_blocks, featured_tags, tags/{id}/feature, tags/{id}/unfeature, statuses/{id}/translate, statuses/{id}/quotes/{quote}/revoke", ""},
+	{nothing, "PUT", "announcements/{id}/reactions/{name}, statuses/{id}/interaction_policy", ""},
+	{nothing, "DELETE", "announcements/{id}/reactions/{name}, domain_blocks, featured_tags/{id}, suggestions/{id}", ""},
+
+	// The tests of OAuth and of streaming cover these.
+	{elsewhere, "GET", "/oauth/authorize, streaming, streaming/{stream...}", ""},
+	{elsewhere, "POST", "/oauth/authorize, /oauth/token, /oauth/revoke, apps", ""},
+}
+
+func (r visibilityRule) paths() []string {
+	paths := strings.Split(r.routes, ", ")
+	for i, path := range paths {
+		if !strings.HasPrefix(path, "/") {
+			paths[i] = "/api/v1/" + path
+		}
+	}
+	return paths
+}
+
+func TestEveryRouteHasAVisibilityRule(t *testing.T) {
+	routes := mastodon.Routes()
+	left := maps.Clone(routes)
+	for _, rule := range visibilityRules {
+		for _, path := range rule.paths() {
+			if _, exists := routes[rule.method+" "+path]; !exists {
+				t.Errorf("there is a rule for %s %s, and no such route", rule.method, path)
+			}
+			delete(left, rule.method+" "+path)
+		}
+	}
+	for _, pattern := range slices.Sorted(maps.Keys(left)) {
+		t.Errorf("%s has no rule: add it to visibilityRules", pattern)
+	}
+}
+
+// secret is something of the author's. Its id and its mark, a word in its text, must reach only its readers.
+type secret struct {
+	id, mark string
+	post     bool
+	readers  []string
+}
+
+// secrets is an author, viewers named after what they are to the author, and what the author has made.
+type secrets struct {
+	author  *app
+	viewers map[string]*app
+	all     []secret
+}
+
+func makeSecrets(t *testing.T) *secrets {
+	t.Helper()
+	ada := signUp(t, "author")
+	w := &secrets{author: ada, viewers: map[string]*app{"visitor": visitor(t)}}
+	for _, name := range []string{"stranger", "follower", "mentioned", "blocked"} {
+		w.viewers[name] = signUp(t, name)
+	}
+	follower, mentioned, blocked := w.viewers["follower"], w.viewers["mentioned"], w.viewers["blocked"]
+	follower.post(accounts+ada.id+"/follow", nil)
+	blocked.post(accounts+ada.id+"/follow", nil)
+	ada.await(accounts+ada.id+"/followers", "#", 2)
+
+	add := func(name string, post bool, readers string, create func(mark string) string) string {
+		mark := name + "of" + ada.name
+		w.all = append(w.all, secret{create(mark), mark, post, strings.Fields(readers)})
+		return w.all[len(w.all)-1].id
+	}
+	write := func(name, readers string, more ...any) string {
+		return add(name, true, readers, func(mark string) string { return ada.publish(mark+" @"+mentioned.name+" #"+ada.name, more...) })
+	}
+	upload := func(mark string) string {
+		return ada.sendPicture("POST", "/api/v2/media", "file", "description", mark).is(200).at("id")
+	}
+	const everyone = "visitor stranger follower mentioned"
+	public := write("public", everyone)
+	write("unlisted", everyone, "visibility", "unlisted")
+	private := write("private", "follower", "visibility", "private", "in_reply_to_id", public, "quoted_status_id", public,
+		"media_ids", []string{add("picture", false, "follower", upload)}, "poll", object{"options": []string{"a", "b"}, "expires_in": 3600})
+	ada.post(statuses+"/"+private+"/pin", nil)
+	follower.post(statuses+"/"+private+"/favourite", nil)
+	direct := write("direct", "mentioned", "visibility", "direct", "in_reply_to_id", public)
+	write("answer", everyone, "in_reply_to_id", private)
+	ada.do("DELETE", statuses+"/"+write("deleted", "", "in_reply_to_id", public), nil)
+	w.all[len(w.all)-1].post = false
+	add("upload", false, "", upload)
+	add("scheduled", false, "", func(mark string) string { return ada.publish(mark, "scheduled_at", time.Now().Add(time.Hour)) })
+	add("list", false, "", func(mark string) string { return ada.post("/api/v1/lists", object{"title": mark}).at("id") })
+	var made reply
+	filter := add("filter", false, "", func(mark string) string {
+		made = ada.post("/api/v2/filters", object{"title": mark, "context": []string{"home"}, "keywords_attributes": []object{{"keyword": mark}}})
+		return made.at("id")
+	})
+	add("keyword", false, "", func(string) string { return made.at("keywords.0.id") })
+	add("filtered", false, "", func(string) string {
+		return ada.post("/api/v2/filters/"+filter+"/statuses", object{"status_id": public}).at("id")
+	})
+	add("notification", false, "", func(string) string { return ada.await("/api/v1/notifications?types[]=favourite", "#", 1).at("0.id") })
+	add("conversation", false, "mentioned", func(string) string { return ada.await("/api/v1/conversations", "#", 1).at("0.id") })
+	ada.post(accounts+blocked.id+"/block", nil)
+
+	// Wait until the consequences are there that could leak.
+	follower.await("/api/v1/timelines/home", "#", 4)
+	mentioned.await(statuses+"/"+public+"/context", "descendants.*.id", direct)
+	follower.await("/api/v2/search?q=privateof"+ada.name, "statuses.*.id", private)
+	blocked.await(accounts+"relationships?id="+ada.id, "0.blocked_by", true)
+	return w
+}
+
+func TestNoRouteTellsWhatTheViewerMayNotSee(t *testing.T) {
+	t.Parallel()
+	w := makeSecrets(t)
+	for name, viewer := range w.viewers {
+		for _, s := range w.all {
+			if s.post && slices.Contains(s.readers, name) {
+				viewer.get(statuses + "/" + s.id)
+			}
+		}
+	}
+	// Changes to the relation with the author come last, since they change what the viewer may see.
+	for _, relating := range []bool{false, true} {
+		for _, rule := range visibilityRules {
+			if rule.subject == elsewhere || relating != (rule.subject == theAuthor && rule.method != "GET") {
+				continue
+			}
+			for _, path := range rule.paths() {
+				for name := range w.viewers {
+					w.check(t, name, rule, path)
+				}
+			}
+		}
+	}
+}
+
+var wildcard = regexp.MustCompile(`\{.*?\}`)
+
+// check asks a route as a viewer, about every subject of its rule.
+func (w *secrets) check(t *testing.T, name string, rule visibilityRule, path string) {
+	t.Helper()
+	hidden := slices.DeleteFunc(slices.Clone(w.all), func(s secret) bool { return slices.Contains(s.readers, name) })
+	ask := func(id string) (status int, body string) {
+		query := strings.NewReplacer("=ID", "="+id, "=AUTHOR", "="+w.author.id).Replace(rule.query)
+		got := w.viewers[name].try(rule.method, wildcard.ReplaceAllString(strings.Replace(path, "{part}", "keywords", 1), id)+"?"+query, nil)
+		said := strings.ReplaceAll(string(got.body)+got.header.Get("Link"), id, "ID")
+		for _, s := range hidden {
+			if strings.Contains(said, s.id) || strings.Contains(said, s.mark) {
+				t.Errorf("%s tells %s of %s: %s", got.asked, name, s.mark, said)
+			}
+		}
+		if got.status >= 500 {
+			t.Errorf("%s as %s: %d %s", got.asked, name, got.status, said)
+		}
+		return got.status, said
+	}
+	slot, _ := social.SlotOf(w.author.id)
+	unused := social.NewID(slot, time.Now())
+	switch {
+	case name == "visitor" && mastodon.Routes()[rule.method+" "+path]:
+		if status, _ := ask(unused); status != 401 {
+			t.Errorf("%s %s without a token: %d", rule.method, path, status)
+		}
+	case rule.subject == theAuthor:
+		ask(w.author.id)
+	case rule.subject == theTag:
+		ask(w.author.name)
+	case rule.subject == nothing:
+		ask(unused)
+	default:
+		wantStatus, want := ask(unused)
+		for _, s := range w.all {
+			if !slices.Contains(s.readers, name) {
+				if status, got := ask(s.id); status != wantStatus || got != want {
+					t.Errorf("%s %s tells %s that %s exists: %d %s, and for an unused id %d %s", rule.method, path, name, s.mark, status, got, wantStatus, want)
+				}
+			} else if s.post && rule.subject == anyPost {
+				ask(s.id)
+			}
+		}
+	}
+}
