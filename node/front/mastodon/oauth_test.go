@@ -215,8 +215,11 @@ func TestEveryRouteThatTakesATokenEnforcesAScope(t *testing.T) {
 		}
 	}
 	lacking["read:notifications"].try("GET", "/v1/stream?channels=home,notifications", nil).is(403)
-	lacking["read:statuses"].try("GET", "/v1/stream?channels=home", nil).is(403)
+	lacking["read:notifications"].try("GET", "/api/v1/streaming/user/notification", nil).is(403)
+	for _, path := range []string{"/v1/stream?channels=home", "/api/v1/streaming/user", "/api/v1/streaming?stream=direct"} {
+		lacking["read:statuses"].try("GET", path, nil).is(403)
+	}
 }
 
 // routesForAnyScope take a token, and tell nothing of its account or check the scope themselves.
-var routesForAnyScope = []string{"GET /api/v1/apps/verify_credentials"}
+var routesForAnyScope = []string{"GET /api/v1/apps/verify_credentials", "GET /api/v1/streaming", "GET /api/v1/streaming/{stream...}"}
