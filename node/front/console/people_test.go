@@ -54,7 +54,7 @@ func TestPeople(t *testing.T) {
 		"edits, counts and deletions come live":                         live,
 		"an answer that comes late does not undo a live edit":           overtaken,
 		"people write to one another":                                   messages,
-		"a log-in elsewhere is ended":                                   devices,
+		"an app is revoked, and another session logged out":             devices,
 		"a picture is pasted, described, and seen on another node":      pasting,
 		"videos and sounds are chosen, and play":                        choosing,
 		"what is no picture is refused where it is dropped":             dropping,
@@ -414,8 +414,16 @@ func (a *account) getsNoMessage(t *testing.T, reader *account) {
 func devices(t *testing.T, s *stage) {
 	a := s.join(t, "forgetful")
 	a.call("POST", "/v1/sessions", map[string]string{"username": "forgetful", "password": "a long password", "device": "Old phone"})
+	outside := &account{t: t, url: a.url}
+	app := outside.call("POST", "/api/v1/apps", map[string]string{"client_name": "Reader app", "redirect_uris": "urn:ietf:wg:oauth:2.0:oob"})
+	outside.call("POST", "/oauth/token", map[string]any{
+		"grant_type": "password", "client_id": app["client_id"], "client_secret": app["client_secret"], "username": "forgetful", "password": "a long password",
+	})
 	p := s.page(a, "#/settings")
-	p.shows("#devices .pill", "this one")
+	p.shows("#devices .pill", "This session")
+	p.shows("#devices li", "Permissions: read")
+	p.press("Revoke Reader app")
+	p.until(`!document.querySelector('#devices').textContent.includes('Reader app')`)
 	p.shows("#devices li", "Old phone")
 	p.run(`[...document.querySelectorAll('#devices li')].find(n => n.textContent.includes('Old phone')).querySelector('button').click()`)
 	p.until(`document.querySelectorAll('#devices li').length === 1`)

@@ -4,7 +4,7 @@ import { el } from './dom.js';
 import { get, viewer } from './api.js';
 
 function counter(path, noun, applies = viewer) {
-  const nodes = [];
+  const nodes = {}; // by place
   let asked = 0, answered = 0;
   const draw = (node) => {
     node.hidden = c.count === 0;
@@ -15,13 +15,13 @@ function counter(path, noun, applies = viewer) {
   const c = {
     count: 0,
     // badge returns the element for one of the places that show the count.
-    badge: (at = 0) => draw(nodes[at] ??= el('span', { class: 'badge' })),
+    badge: (place) => draw(nodes[place] ??= el('span', { class: 'badge' })),
     async refresh() {
       const mine = ++asked;
       const { count } = applies() ? await get(path).catch(() => ({})) : { count: 0 }; // the next refresh retries
       if (count === undefined || mine < answered) return;
       [answered, c.count] = [mine, count];
-      nodes.forEach(draw);
+      Object.values(nodes).forEach(draw);
       dispatchEvent(new Event('counted'));
     },
   };

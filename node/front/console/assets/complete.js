@@ -29,6 +29,7 @@ export function complete(text) {
     list.hidden = !offers.length;
     list.replaceChildren(...offers.map((o, i) => el('li', { role: 'option', id: `${list.id}-${i}`, onpointerdown: (event) => { event.preventDefault(); take(o); } }, o.shown)));
     choose(0);
+    list.style.width = `${text.offsetWidth}px`;
     if (offers.length) place(list, text);
   }
   function choose(i) {

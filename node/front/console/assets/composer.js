@@ -31,7 +31,7 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
   id ??= verb.toLowerCase();
   const text = el('textarea', { id: `${id}-text`, name: 'text', dir: 'auto', rows: 3, maxlength: maxText, 'aria-label': 'Post text', placeholder: replyTo ? 'Write your reply' : "What's new?", value: was.text });
   const visibility = select(id, 'visibility', 'Visibility', audiences, was.visibility);
-  const language = select(id, 'language', 'Language', languages(was.language), was.language);
+  const language = select(id, 'language', 'Language', languages(was.language, 'Language'), was.language);
   const time = el('input', { id: `${id}-time`, name: 'publish_at', type: 'datetime-local', value: was.time });
   const note = el('small', { role: 'status' }), send = el('button', { type: 'submit', class: 'main' }, verb);
   const attached = tray(id, text, was.media, changed);

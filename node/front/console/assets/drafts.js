@@ -8,8 +8,8 @@ export const draft = (name, store = sessionStorage) => ({
   set: (value = {}) => (Object.keys(value).length ? store.setItem(prefix + name, JSON.stringify(value)) : store.removeItem(prefix + name)),
 });
 
-export function clearDrafts() {
-  for (const store of [localStorage, sessionStorage]) Object.keys(store).filter((name) => name.startsWith(prefix)).forEach((name) => store.removeItem(name));
+export function clearDrafts(stores = [localStorage, sessionStorage]) {
+  for (const store of stores) Object.keys(store).filter((name) => name.startsWith(prefix)).forEach((name) => store.removeItem(name));
 }
 
 // claimDrafts deletes the drafts if they were written by another account.
@@ -18,6 +18,9 @@ export function claimDrafts(user) {
   if ((owner.get().user ?? user) !== user) clearDrafts();
   owner.set({ user });
 }
+
+// Another tab has logged out, or logged in to another account.
+addEventListener('storage', ({ key, oldValue }) => { if (key === `${prefix}owner` && oldValue) clearDrafts([sessionStorage]); });
 
 const isStorable = (control) => control.name && !['password', 'file'].includes(control.type) && control.getAttribute('autocomplete') !== 'one-time-code';
 const property = (control) => (control.type === 'checkbox' ? 'checked' : 'value');

@@ -13,8 +13,8 @@ export function languageName(code) {
 }
 
 // languages returns names by code: none, the chosen one and the browser's first, then the rest alphabetically.
-export function languages(chosen) {
+export function languages(chosen, none) {
   const first = [chosen, ...navigator.languages.map((tag) => tag.split('-')[0])].filter(Boolean);
   const rest = codes.map((code) => [code, languageName(code)]).sort(([, a], [, b]) => a.localeCompare(b));
-  return Object.fromEntries([['', 'Language not set'], ...first.map((code) => [code, languageName(code)]), ...rest]);
+  return Object.fromEntries([['', none], ...first.map((code) => [code, languageName(code)]), ...rest]);
 }

@@ -45,6 +45,12 @@ async function load(path) {
   return { type: blob.type, url: URL.createObjectURL(blob) };
 }
 
+// thumbnail returns the URL of a file's preview. A small image is its own preview; video and audio may have none.
+async function thumbnail(path) {
+  const response = await send('GET', path.replace(/original$/, 'preview')).catch(() => send('GET', path));
+  return response.headers.get('Content-Type').startsWith('image/') ? URL.createObjectURL(await response.blob()) : response.body.cancel();
+}
+
 // attachment shows a file's thumbnail. A click opens the image, or plays the video or audio.
 function attachment(path) {
   const open = button('Loading…', async () => {
@@ -52,10 +58,8 @@ function attachment(path) {
     if (type.startsWith('image/')) lightbox([{ url }]).addEventListener('close', () => URL.revokeObjectURL(url));
     else open.replaceWith(el(type.startsWith('audio/') ? 'audio' : 'video', { class: 'evidence', src: url, controls: true }));
   }, { class: 'attachment' });
-  load(path.replace(/original$/, 'preview')).then(
-    ({ url }) => open.replaceChildren(el('img', { class: 'evidence', src: url, alt: 'Attachment', onload: () => URL.revokeObjectURL(url) })),
-    () => open.replaceChildren('Play video or audio'), // these may have no thumbnail
-  );
+  thumbnail(path).then((url) => open.replaceChildren(url ? el('img', { class: 'evidence', src: url, alt: 'Attachment', onload: () => URL.revokeObjectURL(url) }) : 'Play video or audio'),
+    () => open.replaceChildren('Open attachment'));
   return open;
 }
 const attachments = (paths) => el('div', { class: 'row' }, paths?.map(attachment));

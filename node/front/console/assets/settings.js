@@ -47,7 +47,7 @@ function profile(user, path) {
 
 const posting = (d, path) => section('Posting defaults', editor({ id: 'posting', 'aria-label': 'Posting defaults' }, async ({ elements: { visibility, language } }) => {
   postingDefaults.set(await call('PATCH', `${path}/posting-defaults`, { visibility: visibility.value, language: language.value }));
-}, choice('Visibility', 'visibility', audiences, d.visibility), choice('Language', 'language', languages(d.language), d.language)));
+}, choice('Visibility', 'visibility', audiences, d.visibility), choice('Language', 'language', languages(d.language, 'Not set'), d.language)));
 
 function password(path) {
   const word = (id, name, label, autocomplete, help) => field(label, el('input', { id, name, type: 'password', autocomplete, required: true, maxlength: 256, minlength: help && 8 }), help);
