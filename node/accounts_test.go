@@ -60,6 +60,7 @@ func (s *simulation) answers(want int, who *account, method, path string) {
 }
 
 func TestOneRequestFindsTheAuthorsOfAPage(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.converge()
@@ -74,6 +75,7 @@ func TestOneRequestFindsTheAuthorsOfAPage(t *testing.T) {
 }
 
 func TestFieldsOfAProfileChangedOnTwoSidesOfACutMerge(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.converge()
@@ -95,7 +97,8 @@ func TestFieldsOfAProfileChangedOnTwoSidesOfACutMerge(t *testing.T) {
 }
 
 func TestARenamedAccountIsFoundByItsNewNameAlone(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.signUp(1, "bob")
 		s.expect(http.StatusConflict, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "Bob"}, nil)
@@ -124,6 +127,7 @@ func TestARenamedAccountIsFoundByItsNewNameAlone(t *testing.T) {
 }
 
 func TestOfTwoClaimsAcrossACutTheEarlierHoldsAndTheOtherIsTold(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		eve := s.signUp(1, "eve")
 		s.converge()
@@ -180,7 +184,8 @@ func TestOfTwoClaimsAcrossACutTheEarlierHoldsAndTheOtherIsTold(t *testing.T) {
 }
 
 func TestANewPasswordEndsAllTokensOnAllNodes(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		phone, _ := s.logIn(1, "ada", "a long password")
 		s.answers(http.StatusOK, phone, "GET", "/v1/timelines/home")
@@ -205,7 +210,8 @@ func TestANewPasswordEndsAllTokensOnAllNodes(t *testing.T) {
 }
 
 func TestLoggingOutEverywhereEndsAllTokensOfThatAccount(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		phone, _ := s.logIn(2, "ada", "a long password")
 		s.expect(http.StatusNoContent, 1, phone, "DELETE", "/v1/sessions", nil, nil)
@@ -218,8 +224,9 @@ func TestLoggingOutEverywhereEndsAllTokensOfThatAccount(t *testing.T) {
 // TestATokenThatEndedIsGoodOnNoNodeFromThenOn asks each node at once, without a session
 // token. Often the request arrives before the revocation has spread.
 func TestATokenThatEndedIsGoodOnNoNodeFromThenOn(t *testing.T) {
+	t.Parallel()
 	uneven := simnet.Options{MinDelay: time.Millisecond, MaxDelay: 300 * time.Millisecond}
-	simulate(t, 3, uneven, func(s *simulation) {
+	sharded.simulate(t, uneven, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		ends := func(i int, method, path string, body any) {
 			phone, code := s.logIn(i, "ada", "a long password")
@@ -255,7 +262,8 @@ func (s *simulation) send(i int, who *account, method, path, body string) *httpt
 }
 
 func TestAnExportedAccountIsTakenIntoAnother(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
 		s.expect(http.StatusOK, 2, ada, "PATCH", "/v1/users/@ada", textFields{"bio": "counts"}, nil)
@@ -316,7 +324,8 @@ func (s *simulation) texts(i int, who *account, path string) []string {
 }
 
 func TestADeletedAccountLeavesNothingOfItsNamesAndNotices(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.expect(http.StatusOK, 1, ada, "PATCH", "/v1/users/@ada", textFields{"username": "lovelace"}, nil)
 		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/users/@lovelace", nil, nil)
@@ -394,7 +403,8 @@ func (s *simulation) ownNames(accounts []*account) error {
 }
 
 func TestATokenTellsOnEveryNodeWhoseItIs(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.signUp(1, "bob")
 		for i := range s.nodes {

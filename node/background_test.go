@@ -99,7 +99,7 @@ func TestAScheduledPostAppearsOnceAndOnTimeWhicheverNodeIsAway(t *testing.T) {
 
 func TestNobodyElseFindsOrChangesAScheduledPost(t *testing.T) {
 	t.Parallel()
-	simulate(t, 1, lan, func(s *simulation) {
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada, eve := s.signUp(0, "ada"), s.signUp(0, "eve")
 		job := s.schedule(0, ada, "surprise", time.Hour)
 		s.expect(http.StatusNotFound, 0, eve, "GET", "/v1/jobs/"+job.ID, nil, nil)
@@ -138,7 +138,7 @@ func TestThePictureOfAScheduledPostWaitsForIt(t *testing.T) {
 
 func TestWhatCannotBePublishedIsRefusedOrEndsWithItsReason(t *testing.T) {
 	t.Parallel()
-	simulate(t, 1, lan, func(s *simulation) {
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada, soon := s.signUp(0, "ada"), time.Now().Add(10*time.Second)
 		for _, post := range []map[string]any{
 			{"text": "late", "publish_at": soon.Add(-time.Hour)},
@@ -164,7 +164,7 @@ func TestWhatCannotBePublishedIsRefusedOrEndsWithItsReason(t *testing.T) {
 
 func TestAnAccountIsExportedAndImportedThoughANodeDies(t *testing.T) {
 	t.Parallel()
-	simulate(t, 3, lan, func(s *simulation) {
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		var want []string
 		for dies := range 3 { // one of them does the job

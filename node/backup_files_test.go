@@ -30,6 +30,7 @@ func (h through) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestABackupGivesFilesBackToAClusterOfAnotherSize(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	data := make([]byte, 2*store.MaxBlock+9)
 	rand.NewChaCha8([32]byte{3}).Read(data)

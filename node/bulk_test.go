@@ -25,6 +25,7 @@ const fromElsewhere = `{"type":"user","id":"17","username":"ada"}
 
 // TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody, whichever node takes the file.
 func TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		carl := s.signUp(0, "carl")
 		s.converge()

@@ -31,6 +31,7 @@ func (s *simulation) metric(i int, series string) float64 {
 }
 
 func TestTheMetricsTellWhatEachCacheFoundAndHolds(t *testing.T) {
+	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		for _, cache := range []string{
 			"tokens", "posts", "post_counts", "post_marks", "blocks", "relation_counts", "home_pages", "merged_authors", "author_pages", "followers", "encoded_posts",

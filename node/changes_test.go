@@ -8,6 +8,7 @@ import (
 )
 
 func TestTheOthersStayReadyWhileANodeIsForgottenOrLeaves(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for i := range 200 {
@@ -37,6 +38,7 @@ func TestTheOthersStayReadyWhileANodeIsForgottenOrLeaves(t *testing.T) {
 }
 
 func TestACutLinkBetweenTwoNodesFailsNoSignUp(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		s.net.Sever(s.nodes[0].id, s.nodes[1].id)
 		time.Sleep(time.Second) // for what was under way

@@ -98,6 +98,7 @@ func takeOut(t *testing.T, object []byte, field string) (values []any, rest []by
 // TestEveryCopyCarriesEveryField fails for a new field of accounts or posts until the account below has it, and
 // export, import, change feed and tables carry it, or notCarried says why not.
 func TestEveryCopyCarriesEveryField(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		live := s.follower()
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")

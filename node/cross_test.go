@@ -12,6 +12,7 @@ import (
 // TestAPostAndAFollowMadeOnTwoSidesOfACutMeet, wherever the cut was and however
 // long it lasted.
 func TestAPostAndAFollowMadeOnTwoSidesOfACutMeet(t *testing.T) {
+	t.Parallel()
 	skipRaced(t)
 	for left := range 3 {
 		for _, lasted := range []time.Duration{5 * time.Second, 3 * time.Hour} {

@@ -111,7 +111,7 @@ func answerRows(who *account, answer string) []store.Key {
 
 func TestOfADeletedAccountNoRowRemainsOnAnyNode(t *testing.T) {
 	t.Parallel()
-	simulate(t, 3, lan, func(s *simulation) {
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		made := s.entangle(0, ada, 1, bob, "grapes")
 		time.Sleep(time.Second)

@@ -68,7 +68,7 @@ func TestADirectPostReachesThoseInToAndNobodyElse(t *testing.T) {
 }
 
 func TestToIsRefusedWhereItCouldNotBeKept(t *testing.T) {
-	inTown(t, 3, func(w *town) {
+	sharded.inTown(t, func(w *town) {
 		ctx, ada, soon := w.t.Context(), w.as("ada", 0), time.Now().Add(time.Hour)
 		w.refused(422, "only for direct posts")(ada.Post(ctx, client.NewPost{Text: "psst", To: []string{"@bob"}}))
 		w.refused(422, "to")(ada.Post(ctx, directPost("psst, @bob", []string{}...)))
@@ -94,7 +94,7 @@ func TestToIsRefusedWhereItCouldNotBeKept(t *testing.T) {
 }
 
 func TestAConversationContinuesWhenOneOfItsPeopleIsGone(t *testing.T) {
-	inTown(t, 1, func(w *town) {
+	scattered.inTown(t, func(w *town) {
 		ctx, ada := w.t.Context(), w.as("ada", 0)
 		first := sure(ada.Post(ctx, directPost("hello", "@bob", "@mia")))
 		w.done(w.as("mia", 0).DeleteUser(ctx, client.Me))

@@ -125,6 +125,7 @@ func (f *follower) differs(o *follower) string {
 // TestWhoFollowsTheChangesHasWhatTheClusterHas, while nodes fail and return, and the reader goes
 // from one to another.
 func TestWhoFollowsTheChangesHasWhatTheClusterHas(t *testing.T) {
+	t.Parallel()
 	rough := lan
 	rough.Loss, rough.MaxDelay = 0.05, 50*time.Millisecond
 	simulate(t, 4, rough, func(s *simulation) {

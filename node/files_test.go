@@ -57,6 +57,7 @@ func (s *simulation) blocks(at int) (n int) {
 
 // A node's disk is lost, then it is given up, and a file goes only when it is removed.
 func TestFilesOutliveADiskAndGoWhenTheyAreRemoved(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, simnet.Options{}, func(s *simulation) {
 		data := make([]byte, 5*store.MaxBlock+7)
 		rand.NewChaCha8([32]byte{1}).Read(data)
@@ -123,6 +124,7 @@ func TestFilesOutliveADiskAndGoWhenTheyAreRemoved(t *testing.T) {
 }
 
 func TestANodeLeavesWhenOthersHaveItsBlocks(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, simnet.Options{}, func(s *simulation) {
 		data := make([]byte, 20*store.MaxBlock)
 		rand.NewChaCha8([32]byte{2}).Read(data)
@@ -145,6 +147,7 @@ func TestANodeLeavesWhenOthersHaveItsBlocks(t *testing.T) {
 }
 
 func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
+	t.Parallel()
 	simulate(t, 1, simnet.Options{}, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		sound := "ID3\x04\x00\x00\x00\x00\x00\x00la"
@@ -162,7 +165,7 @@ func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
 
 func TestAPolicyThatIsTakenBackCountsOnNoNode(t *testing.T) {
 	t.Parallel()
-	simulate(t, 3, simnet.Options{Seed: 7, MinDelay: time.Millisecond, MaxDelay: 100 * time.Millisecond}, func(s *simulation) {
+	sharded.simulate(t, simnet.Options{Seed: 7, MinDelay: time.Millisecond, MaxDelay: 100 * time.Millisecond}, func(s *simulation) {
 		b := social.Bucket{Owner: s.signUp(0, "ada").ID, Name: "photos"}
 		if err := s.nodes[0].Objects().CreateBucket(s.t.Context(), b.Owner, b.Name, nil); err != nil {
 			s.t.Fatal(err)

@@ -63,7 +63,8 @@ func (s *simulation) befriend(i int, who *account, friend, state string) {
 }
 
 func TestFriendRequestsAreAskedAnsweredAndEndedThroughAnyNode(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
 		s.befriend(0, ada, "@bob", "requested")
 		s.befriend(1, ada, "@bob", "requested")
@@ -101,7 +102,8 @@ func TestFriendRequestsAreAskedAnsweredAndEndedThroughAnyNode(t *testing.T) {
 }
 
 func TestABlockPartsTwoAccountsOnEveryNodeAndUnblockingRestoresNothing(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, cyd := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd")
 		s.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
 		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
@@ -169,9 +171,10 @@ func TestABlockPartsTwoAccountsOnEveryNodeAndUnblockingRestoresNothing(t *testin
 
 // The reads send no session token, which would make a node wait for writes that it lacks.
 func TestWhatIsDeletedOrBlockedIsShownNowhereOnceThatIsAnswered(t *testing.T) {
+	t.Parallel()
 	for through := range 3 {
 		t.Run(fmt.Sprint("node-", through), func(t *testing.T) {
-			simulate(t, 3, lan, func(s *simulation) {
+			sharded.simulate(t, lan, func(s *simulation) {
 				ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 				deleted, blocked := s.post(0, ada, "one"), s.post(1, ada, "two")
 				s.converge()
@@ -192,9 +195,10 @@ func TestWhatIsDeletedOrBlockedIsShownNowhereOnceThatIsAnswered(t *testing.T) {
 }
 
 func TestABlockMadeWhileANodeIsDownHoldsThereWhenItReturns(t *testing.T) {
+	t.Parallel()
 	for victim := range 3 {
 		t.Run(fmt.Sprint("node-", victim), func(t *testing.T) {
-			simulate(t, 3, lan, func(s *simulation) {
+			sharded.simulate(t, lan, func(s *simulation) {
 				ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 				s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
 				s.befriend(0, ada, "@bob", "requested")
@@ -226,6 +230,7 @@ func TestABlockMadeWhileANodeIsDownHoldsThereWhenItReturns(t *testing.T) {
 }
 
 func TestAFollowAndABlockOnTwoSidesOfACutEndInABlock(t *testing.T) {
+	t.Parallel()
 	for blocker := range 3 {
 		t.Run(fmt.Sprint("block on node ", blocker), func(t *testing.T) {
 			simulate(t, 3, lan, func(s *simulation) { s.crossABlock(blocker) })
@@ -259,7 +264,8 @@ func (s *simulation) crossABlock(blocker int) {
 }
 
 func TestAMutedAccountLeavesTheTimelinesAndStaysFollowed(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)
 		bobs := s.post(1, bob, "by bob")
@@ -284,7 +290,8 @@ func TestAMutedAccountLeavesTheTimelinesAndStaysFollowed(t *testing.T) {
 }
 
 func TestTheGraphIsCountedSuggestedAndSearchedOnEveryNode(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		who := map[string]*account{}
 		for i, name := range []string{"ada", "bob", "cyd", "dan", "eve", "fay"} {
 			who[name] = s.signUp(i%3, name)
@@ -340,7 +347,8 @@ func TestTheGraphIsCountedSuggestedAndSearchedOnEveryNode(t *testing.T) {
 }
 
 func TestBadInputToTheGraphNamesTheField(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for _, c := range []struct {
 			want         int

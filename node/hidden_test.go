@@ -35,7 +35,7 @@ func (w *town) shows(name string, node int, n client.NewPost) (post, url string)
 }
 
 func TestSharedCachesKeepOnlyPublicFilesAndForAnHour(t *testing.T) {
-	inTown(t, 1, func(w *town) {
+	scattered.inTown(t, func(w *town) {
 		const public, private = "200 public, max-age=3600", "200 private, max-age=3600"
 		ctx, ada := w.t.Context(), w.as("ada", 0)
 		for visibility, want := range map[social.Visibility]string{social.Public: public, social.Followers: private, social.Direct: private} {
@@ -169,7 +169,7 @@ func TestWhatIsCountedIsWhatIsListed(t *testing.T) {
 }
 
 func TestThePublicFeedNamesNothingThatWasNeverPublic(t *testing.T) {
-	inTown(t, 3, func(w *town) {
+	sharded.inTown(t, func(w *town) {
 		ctx, ada := w.t.Context(), w.as("ada", 0)
 		public := w.publicFollower()
 		shown := w.says("ada", 0, "for all")

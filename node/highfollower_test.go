@@ -27,7 +27,8 @@ func (s *simulation) merges(i int, reader, author *account, want bool) {
 // TestHomesShowABroadAuthorOnceOnAllNodes relies on the simulations' push limit: an
 // author is high-follower from the third follower.
 func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		var readers []*account
 		for i, name := range []string{"bob", "eve", "kim"} {
@@ -73,6 +74,7 @@ func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 // TestAnAuthorWhoBecomesBroadOnOneSideOfASplitLosesNobody: the other side has a
 // follower and posts that the first does not know.
 func TestAnAuthorWhoBecomesHighFollowerOnOneSideOfASplitLosesNobody(t *testing.T) {
+	t.Parallel()
 	for lone := range 3 {
 		t.Run(fmt.Sprint("node ", lone, " is cut off"), func(t *testing.T) {
 			simulate(t, 3, lan, func(s *simulation) { s.highFollowerAcrossACut(lone) })

@@ -42,6 +42,7 @@ func rowOf(t *testing.T, e client.Explanation, name string) client.ExplainedRow 
 func verdict(e client.Explanation) string { return strings.Join(e.Verdict, "\n") }
 
 func TestAnExplanationSaysWhereAThingIsAndWhyItIsNotSeen(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		id := s.post(0, ada, "to be explained")
@@ -80,6 +81,7 @@ func says(e client.Explanation, want string) error {
 }
 
 func TestAnExplanationOfAHomeSaysWhetherItShowsThePost(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
@@ -104,6 +106,7 @@ func TestAnExplanationOfAHomeSaysWhetherItShowsThePost(t *testing.T) {
 }
 
 func TestAnExplanationShowsAViewerWhatHeMaySee(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/@ada", nil, nil)
@@ -150,6 +153,7 @@ func TestAnExplanationShowsAViewerWhatHeMaySee(t *testing.T) {
 // TestWhatAVisitorSeesOfAPartitionDoesNotChangeWithAWrite: he could find out who wrote to
 // whom, and when.
 func TestWhatAVisitorSeesOfAPartitionDoesNotChangeWithAWrite(t *testing.T) {
+	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.converge()
@@ -171,6 +175,7 @@ func TestWhatAVisitorSeesOfAPartitionDoesNotChangeWithAWrite(t *testing.T) {
 }
 
 func TestAnExplanationNamesTheOwnersThatDoNotAnswer(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		id := s.post(0, ada, "to be explained")
@@ -190,6 +195,7 @@ func TestAnExplanationNamesTheOwnersThatDoNotAnswer(t *testing.T) {
 }
 
 func TestWhatCannotBeExplainedIsRefusedByName(t *testing.T) {
+	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		for id, want := range map[string]int{
 			"nonsense": http.StatusUnprocessableEntity, "@": http.StatusUnprocessableEntity, ":": http.StatusUnprocessableEntity,
@@ -204,6 +210,7 @@ func TestWhatCannotBeExplainedIsRefusedByName(t *testing.T) {
 }
 
 func TestNodesMeasureTheirLinksAndClocks(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		var l client.Links
 		s.expect(http.StatusOK, 0, theOperator(), "GET", "/v1/cluster/links", nil, &l)
@@ -235,6 +242,7 @@ func theOperator() *account {
 }
 
 func TestTheLoadTellsWhatIsHotAndNotWhoBlocksWhom(t *testing.T) {
+	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
 		for range 5 {

@@ -53,7 +53,8 @@ func (s *simulation) listShows(who *account, list string, want ...string) {
 }
 
 func TestAListShowsThePostsOfItsMembersToItsOwnerAlone(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		var list struct{ ID string }
 		s.expect(http.StatusCreated, 0, ada, "POST", "/v1/lists", map[string]string{"title": "friends"}, &list)
@@ -90,7 +91,8 @@ func TestAListShowsThePostsOfItsMembersToItsOwnerAlone(t *testing.T) {
 }
 
 func TestWhoIsDeletedIsInNoListAndWhoseListsGoToo(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.signUp(2, "eve")
 		var list struct{ ID string }
@@ -111,7 +113,8 @@ func TestWhoIsDeletedIsInNoListAndWhoseListsGoToo(t *testing.T) {
 }
 
 func TestAListThatCannotBeNamesWhatIsWrong(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for _, title := range []string{"", " ", "\t", "a\x00b", strings.Repeat("ü", 101)} {
 			s.expect(http.StatusUnprocessableEntity, 0, ada, "POST", "/v1/lists", map[string]string{"title": title}, nil)

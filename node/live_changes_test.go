@@ -23,6 +23,7 @@ func (l *listener) changes() []string {
 }
 
 func TestEveryNodeTellsThoseWhoSeeAPostOfItsEditAndDeletion(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		s.follows(bob, "@ada")
@@ -65,7 +66,8 @@ func TestEveryNodeTellsThoseWhoSeeAPostOfItsEditAndDeletion(t *testing.T) {
 }
 
 func TestAnActThatIsRepeatedIsOneEvent(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		post := s.publish(0, ada, "hello", "", social.Public)
 		s.converge()

@@ -202,6 +202,7 @@ func (s *simulation) follows(who *account, other string) {
 }
 
 func TestEveryNodeTellsStreamsWhatComesToAnyOfItsChannels(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.follows(bob, "@ada")
@@ -223,6 +224,7 @@ func TestEveryNodeTellsStreamsWhatComesToAnyOfItsChannels(t *testing.T) {
 }
 
 func TestAStreamGoesOnAtAnotherNodeWhereItBrokeOff(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.follows(bob, "@ada")
@@ -242,6 +244,7 @@ func TestAStreamGoesOnAtAnotherNodeWhereItBrokeOff(t *testing.T) {
 }
 
 func TestWhatComesLateFromTheOtherSideOfACutIsTold(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.follows(bob, "@ada")
@@ -268,6 +271,7 @@ func TestWhatComesLateFromTheOtherSideOfACutIsTold(t *testing.T) {
 }
 
 func TestAStreamIsNotCutOffByTheDeathOfTheNodeThatWatchesForIt(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.follows(bob, "@ada")
@@ -295,7 +299,8 @@ func TestAStreamIsNotCutOffByTheDeathOfTheNodeThatWatchesForIt(t *testing.T) {
 }
 
 func TestAStreamTellsNothingOfWhoIsBlockedOrMuted(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		l := s.listen(2, bob, "home,public,notifications,tag:t,channel:c", "")
 		defer l.stop()
@@ -311,7 +316,8 @@ func TestAStreamTellsNothingOfWhoIsBlockedOrMuted(t *testing.T) {
 }
 
 func TestAStreamGivesSignsOfLife(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		l := s.listen(1, s.signUp(0, "ada"), "home", "")
 		defer l.stop()
 		time.Sleep(time.Minute)
@@ -323,6 +329,7 @@ func TestAStreamGivesSignsOfLife(t *testing.T) {
 }
 
 func TestStreamsOnEveryNodeEndAtOnceWithTheLogInThatOpenedThem(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		for _, by := range []struct {
 			name, method, path string
@@ -352,7 +359,8 @@ func TestStreamsOnEveryNodeEndAtOnceWithTheLogInThatOpenedThem(t *testing.T) {
 }
 
 func TestAStreamOutlivesTheEndOfAnotherLogIn(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		l := s.listen(1, ada, "home", "")
 		defer l.stop()
@@ -365,7 +373,8 @@ func TestAStreamOutlivesTheEndOfAnotherLogIn(t *testing.T) {
 }
 
 func TestANodeThatStopsSendsItsStreamsElsewhere(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		l := s.listen(2, ada, "home,public", "")
 		s.post(0, ada, "before")
@@ -384,7 +393,8 @@ func TestANodeThatStopsSendsItsStreamsElsewhere(t *testing.T) {
 }
 
 func TestAStreamThatWasAwayForLongIsToldOfTheGap(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		l := s.listen(1, ada, "home", "")
 		l.stop()
@@ -405,7 +415,8 @@ func TestAStreamThatWasAwayForLongIsToldOfTheGap(t *testing.T) {
 }
 
 func TestAStreamThatCannotBeIsRefused(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for path, want := range map[string]int{
 			"?channels=home":                http.StatusUnauthorized,
@@ -429,7 +440,8 @@ func TestAStreamThatCannotBeIsRefused(t *testing.T) {
 }
 
 func TestAClientThatIsTooSlowIsToldOfTheGapAndTakesNothingFromOthers(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		slow, other := s.listen(1, ada, "home", ""), s.listen(1, ada, "home", "")
 		defer slow.stop()
@@ -456,6 +468,7 @@ func TestAClientThatIsTooSlowIsToldOfTheGapAndTakesNothingFromOthers(t *testing.
 }
 
 func TestAStreamOfHomeTellsOfAuthorsWhosePostsAreMergedIn(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		var readers []*account

@@ -37,7 +37,7 @@ func (w *town) finds(name string, node int) []int {
 }
 
 func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
-	inTown(t, 3, func(w *town) {
+	sharded.inTown(t, func(w *town) {
 		ctx := w.t.Context()
 		w.join("eve")
 		post := w.says("ada", 2, "buy grapes")
@@ -122,7 +122,7 @@ func TestASuspensionWinsOverWhatTheAccountDoesAcrossASplit(t *testing.T) {
 }
 
 func TestASuspensionClosesTheSideDoorsToo(t *testing.T) {
-	inTown(t, 1, func(w *town) {
+	scattered.inTown(t, func(w *town) {
 		ctx, ada, objects := w.t.Context(), w.as("ada", 0), w.nodes[0].Objects()
 		picture := sure(ada.Upload(ctx, strings.NewReader(dot), ""))
 		post := sure(ada.Post(ctx, client.NewPost{Media: []string{picture.ID}}))
@@ -151,7 +151,7 @@ func TestASuspensionClosesTheSideDoorsToo(t *testing.T) {
 }
 
 func TestNobodyModeratesThoseWhoAreNotBelowThem(t *testing.T) {
-	inTown(t, 1, func(w *town) {
+	scattered.inTown(t, func(w *town) {
 		ctx, forbidden := w.t.Context(), w.refused(403, "role")
 		w.done(w.as(operator, 0).SetRole(ctx, "@ada", social.RoleAdmin))
 		admin, mia, bob := w.as("ada", 0), w.as("mia", 0), w.as("bob", 0)

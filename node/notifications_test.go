@@ -55,7 +55,7 @@ func (s *simulation) tells(who *account, want ...string) client.NotificationPage
 // or turned off. One node dies in between.
 func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 	t.Parallel()
-	simulate(t, 3, lan, func(s *simulation) {
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, cyd, dan := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "cyd"), s.signUp(0, "dan")
 		root := s.publish(0, ada, "hello", "", social.Public)
 		for i, who := range []*account{bob, cyd, dan} {
@@ -146,7 +146,7 @@ func (s *simulation) said(who *account, channel string, want ...string) {
 
 func TestWhatIsSaidInAChannelIsHeardOnEveryNode(t *testing.T) {
 	t.Parallel()
-	simulate(t, 3, lan, func(s *simulation) {
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusAccepted, 0, ada, "POST", "/v1/notifications", client.NewMessage{Channel: "News", Message: "one"}, nil)
 		time.Sleep(10 * time.Millisecond)
@@ -164,7 +164,7 @@ func TestWhatIsSaidInAChannelIsHeardOnEveryNode(t *testing.T) {
 
 func TestBadInputToNotificationsNamesTheField(t *testing.T) {
 	t.Parallel()
-	simulate(t, 1, lan, func(s *simulation) {
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		long := make([]byte, social.MaxMessage+1)
 		for i := range long {

@@ -21,7 +21,8 @@ func (s *simulation) signUpWith(i int, key, name, password string) (status int, 
 }
 
 func TestASignUpCanBeRepeatedOnAnotherNode(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		_, first, _ := s.signUpWith(0, "a key", "ada", "a long password")
 		for i := range 3 {
 			status, user, copies := s.signUpWith(i, "a key", "ada", "a long password")

@@ -37,6 +37,7 @@ func (s *simulation) restartable(i int, reason string) {
 }
 
 func TestTheNextNodeMayBeRestartedOnceAllOwnersAreUpAndCaughtUp(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		s.restartable(0, "")
@@ -55,6 +56,7 @@ func TestTheNextNodeMayBeRestartedOnceAllOwnersAreUpAndCaughtUp(t *testing.T) {
 }
 
 func TestNoNodeMayBeRestartedWhileADiskIsFull(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		s.restartable(0, "")
 		s.nodes[2].db.Fill(true)
@@ -67,6 +69,7 @@ func TestNoNodeMayBeRestartedWhileADiskIsFull(t *testing.T) {
 }
 
 func TestANodeThatWasToJoinAndIsAloneSaysSo(t *testing.T) {
+	t.Parallel()
 	simulate(t, 2, lan, func(s *simulation) {
 		alone := func() bool {
 			var h client.Health
@@ -95,6 +98,7 @@ func TestANodeThatWasToJoinAndIsAloneSaysSo(t *testing.T) {
 }
 
 func TestALoneNodeCannotBeSpared(t *testing.T) {
+	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
 		s.restartable(0, "node node-a has the only copy of 8 partitions")
 		s.expect(http.StatusConflict, 0, root(), "POST", "/v1/cluster/leave", nil, nil)
@@ -102,6 +106,7 @@ func TestALoneNodeCannotBeSpared(t *testing.T) {
 }
 
 func TestANodeThatIsDownIsNamedWithTheWayOut(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		s.crash(2)
 		s.signUp(0, "ada")
@@ -131,6 +136,7 @@ func (s *simulation) ringState(i int, id string) string {
 }
 
 func TestANodeLeavesOnTheOperatorsWord(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		ada := s.signUp(3, "ada")
 		id := s.post(3, ada, "written where it will not stay")
@@ -160,6 +166,7 @@ func TestANodeLeavesOnTheOperatorsWord(t *testing.T) {
 }
 
 func TestANodeIsForgottenOnlyWhenItIsDown(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		const forget = "/v1/cluster/forget/"
 		s.expect(http.StatusConflict, 0, root(), "POST", forget+"node-d", nil, nil)
@@ -179,6 +186,7 @@ func TestANodeIsForgottenOnlyWhenItIsDown(t *testing.T) {
 }
 
 func TestAPlanSaysWhatWouldMoveAndChangesNothing(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		s.signUp(0, "ada")
 		s.converge()

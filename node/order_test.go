@@ -13,7 +13,7 @@ import (
 // A node answers a program several times in a millisecond.
 func TestWhatAnAccountWritesInQuickSuccessionKeepsItsOrder(t *testing.T) {
 	t.Parallel()
-	simulate(t, 1, simnet.Options{}, func(s *simulation) {
+	scattered.simulate(t, simnet.Options{}, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for _, c := range []struct {
 			to, member, list string

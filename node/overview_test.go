@@ -12,6 +12,7 @@ import (
 )
 
 func TestTheOverviewTellsOfEveryNodeAndOfADeadOneOnce(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		operator := theOperator()
 		var o client.Overview
@@ -51,6 +52,7 @@ func TestTheOverviewTellsOfEveryNodeAndOfADeadOneOnce(t *testing.T) {
 }
 
 func TestOneNodeTellsEverybodyOfAllTheOthersAlsoAroundACutLink(t *testing.T) {
+	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		s.signUp(0, "ada")
 		s.converge()
@@ -74,6 +76,7 @@ func TestOneNodeTellsEverybodyOfAllTheOthersAlsoAroundACutLink(t *testing.T) {
 }
 
 func TestALeavingNodeNamesTheDeadOneThatItWaitsFor(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		s.crash(3)
 		time.Sleep(10 * time.Second) // until it is taken for dead

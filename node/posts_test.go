@@ -65,7 +65,8 @@ func (s *simulation) publish(i int, who *account, text, replyTo string, v social
 // tags, mentions, edits and deletes, each on another node. One node dies in between, and
 // nothing is lost.
 func TestAConversationGoesOnThroughAllNodesAndThoseThatAreLeft(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		s.expect(http.StatusNoContent, 2, eve, "PUT", "/v1/users/@eve/following/@bob", nil, nil)
 		root := s.publish(0, ada, "Hello #Grapes, says @bob", "", social.Public)
@@ -200,7 +201,8 @@ func (s *simulation) repostIn(i int, who *account, original string) (id string) 
 // TestBadInputAboutPostsIsToldOnEveryRoute checks that invalid input never causes a
 // server error.
 func TestBadInputAboutPostsIsToldOnEveryRoute(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		id := s.publish(0, ada, "x", "", social.Direct)
 		for _, c := range []struct {

@@ -39,7 +39,7 @@ func TestAFollowThatMissedTheLockBecomesARequest(t *testing.T) {
 }
 
 func TestOnlyMembersReadAndWriteAPrivateChannel(t *testing.T) {
-	inTown(t, 3, func(w *town) {
+	sharded.inTown(t, func(w *town) {
 		ctx, ada, bob, absent := w.t.Context(), w.as("ada", 0), w.as("bob", 1), w.refused(404, "not a member of a private channel")
 		name := sure(ada.CreateChannel(ctx, client.NewChannel{Title: "Family"})).Name
 		hook := sure(bob.CreateWebhook(ctx, client.NewWebhook{URL: "https://example.com/bob", Events: []string{"message:" + name}}))
@@ -97,7 +97,7 @@ func TestAnAccountHasOneVoteAfterASplit(t *testing.T) {
 }
 
 func TestAnAuthorCannotUncoverWhatAModeratorCovered(t *testing.T) {
-	inTown(t, 1, func(w *town) {
+	scattered.inTown(t, func(w *town) {
 		post := w.says("ada", 0, "look")
 		w.moderate(0, social.NewAction{Action: social.ActMarkSensitive, Post: post})
 		p := sure(w.as("ada", 0).RevisePost(w.t.Context(), post, client.PostPatch{Sensitive: new(false), ContentWarning: new("food")}))

@@ -61,7 +61,7 @@ func TestALostPasswordIsSetWithACodeFromTheConfirmedAddress(t *testing.T) {
 }
 
 func TestASecondFactorIsNeededAndGoodOnce(t *testing.T) {
-	inTown(t, 3, func(w *town) {
+	sharded.inTown(t, func(w *town) {
 		ctx, signUp := w.t.Context(), client.SignUp{Username: "eve", Password: townPassword, Key: "k"}
 		w.tokens["eve"] = sure(w.as(visitor, 0).SignUp(ctx, signUp)).Session.Token
 		logIn := func(node int, code string) error {

@@ -26,6 +26,7 @@ import (
 // TestAReplicaHasWhatTheClusterHas, although nodes fail while it follows, and it starts again. What
 // the cluster says of what people do is what the replica answers in SQL.
 func TestAReplicaHasWhatTheClusterHas(t *testing.T) {
+	t.Parallel()
 	rough := lan
 	rough.Loss, rough.MaxDelay = 0.05, 50*time.Millisecond
 	dir := t.TempDir()

@@ -69,6 +69,7 @@ func (v vault) expect(when string, want ...string) {
 }
 
 func TestOneNodeBacksUpTheClusterEachTime(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	theirs := filepath.Join(v.dir, "grapevine-monday.gvb.txt")
 	if err := os.WriteFile(theirs, nil, 0o600); err != nil {
@@ -89,6 +90,7 @@ func TestOneNodeBacksUpTheClusterEachTime(t *testing.T) {
 }
 
 func TestBackupsOfAClockThatWasAheadDoNotOutlastLaterOnes(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	simulateBackedUp(t, 1, lan, v.of, func(_ *simulation) {
 		time.Sleep(time.Minute)
@@ -112,6 +114,7 @@ func TestBackupsOfAClockThatWasAheadDoNotOutlastLaterOnes(t *testing.T) {
 }
 
 func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	simulateBackedUp(t, 3, lan, v.of, func(s *simulation) {
 		time.Sleep(time.Minute)
@@ -126,6 +129,7 @@ func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 }
 
 func TestBothSidesOfASplitBackUpAndOneNodeAfterwards(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	simulateBackedUp(t, 3, lan, v.of, func(s *simulation) {
 		time.Sleep(time.Minute)
@@ -140,6 +144,7 @@ func TestBothSidesOfASplitBackUpAndOneNodeAfterwards(t *testing.T) {
 }
 
 func TestEachNodeMayHaveADirectoryOfItsOwn(t *testing.T) {
+	t.Parallel()
 	own := []vault{newVault(t), newVault(t), newVault(t)}
 	simulateBackedUp(t, 3, lan, func(i int) archive.Depot { return own[i].of(i) }, func(s *simulation) {
 		time.Sleep(backupEvery + time.Minute)
@@ -166,6 +171,7 @@ func (d sick) Write(ctx context.Context, name string, write func(archive.File) e
 }
 
 func TestANodeThatCannotWriteLeavesTheBackupToAnother(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	var broken atomic.Bool
 	broken.Store(true)
@@ -202,6 +208,7 @@ func (s *simulation) complaints() (by []string) {
 }
 
 func TestStatusTellsWhenThereIsNoBackup(t *testing.T) {
+	t.Parallel()
 	v := newVault(t)
 	var broken atomic.Bool
 	simulateBackedUp(t, 3, lan, func(i int) archive.Depot { return sick{v.of(i), &broken} }, func(s *simulation) {

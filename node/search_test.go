@@ -50,7 +50,8 @@ func (s *simulation) finds(i int, who *account, q string, texts ...string) {
 }
 
 func TestWhatIsPostedOnOneNodeIsFoundOnAllAndByThoseThatAreLeft(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		s.expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
 		first := s.post(0, ada, "The grapes of <wrath> #steinbeck")
@@ -117,7 +118,8 @@ func (s *simulation) finders(ada *account) {
 }
 
 func TestASearchThatCannotBeReadNamesWhatIsWrong(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		s.eventually("the index is there", func() error {
 			if code := s.do(0, nil, "GET", "/v1/search?q=a", nil, nil); code != http.StatusOK {
 				return fmt.Errorf("status %d", code)

@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -28,6 +29,7 @@ import (
 // engines and a simulated network, in virtual time.
 type simulation struct {
 	t     *testing.T
+	layout layout
 	net   *simnet.Network
 	nodes []*simulated
 	hooks *inboxOfHooks
@@ -65,28 +67,63 @@ func (r releases) Members() []p2p.Member {
 	return all
 }
 
+// layout is the shape of a simulated cluster.
+type layout struct {
+	nodes, copies int
+	bare          bool // node 0 owns nothing
+}
+
+// Tests of features use these layouts. Up to three nodes with three copies all have everything,
+// which suits only tests in which both sides of a split go on working.
+var (
+	// sharded has a node 0 that owns nothing, and four that each lack some of the data.
+	sharded = layout{nodes: 5, copies: 3, bare: true}
+	// scattered is cheaper, for tests that only ask node 0: two others share the only copy.
+	scattered = layout{nodes: 3, copies: 1, bare: true}
+)
+
+// simulate runs a test on n equal nodes.
 func simulate(t *testing.T, n int, options simnet.Options, test func(*simulation)) {
-	simulateBackedUp(t, n, options, nil, test)
+	layout{nodes: n, copies: 3}.simulate(t, options, test)
+}
+
+func (l layout) simulate(t *testing.T, options simnet.Options, test func(*simulation)) {
+	synctest.Test(t, func(t *testing.T) { l.open(t, options, nil).run(test) })
 }
 
 func simulateBackedUp(t *testing.T, n int, options simnet.Options, depot func(node int) archive.Depot, test func(*simulation)) {
-	synctest.Test(t, func(t *testing.T) {
-		s := &simulation{t: t, net: simnet.New(options), hooks: newInboxOfHooks(), depot: depot}
-		defer s.close()
-		for i := range n {
-			s.nodes = append(s.nodes, &simulated{id: p2p.NodeID(fmt.Sprintf("node-%c", 'a'+i)), db: memdb.New()})
-			s.start(i)
+	synctest.Test(t, func(t *testing.T) { layout{nodes: n, copies: 3}.open(t, options, depot).run(test) })
+}
+
+// open returns a cluster that has yet to run. The depot may be nil.
+func (l layout) open(t *testing.T, options simnet.Options, depot func(node int) archive.Depot) *simulation {
+	return &simulation{t: t, layout: l, net: simnet.New(options), hooks: newInboxOfHooks(), depot: depot}
+}
+
+// run starts the nodes, runs a test, and stops them.
+func (s *simulation) run(test func(*simulation)) {
+	defer s.close()
+	for i := range s.layout.nodes {
+		s.nodes = append(s.nodes, &simulated{id: p2p.NodeID(fmt.Sprintf("node-%c", 'a'+i)), db: memdb.New()})
+		s.start(i)
+	}
+	s.converge()
+	for _, p := range s.nodes[0].Store().Status() {
+		if s.layout.bare && slices.Contains(p.Owners, s.nodes[0].id) {
+			s.t.Fatalf("node 0 owns partition %d", p.ID)
 		}
-		s.converge()
-		test(s)
-	})
+	}
+	test(s)
 }
 
 func (s *simulation) start(i int) {
 	s.t.Helper()
 	n := s.nodes[i]
 	cfg := config.Default("unused")
-	cfg.PartitionBits = 3
+	cfg.PartitionBits, cfg.Copies = 3, cmp.Or(s.layout.copies, cfg.Copies)
+	if i == 0 && s.layout.bare {
+		cfg.Weight = 0
+	}
 	if i > 0 {
 		cfg.Join = []string{"node-a:7402"}
 	}
@@ -273,7 +310,8 @@ func (s *simulation) post(i int, who *account, text string) string {
 var lan = simnet.Options{Seed: 7, MinDelay: 200 * time.Microsecond, MaxDelay: 2 * time.Millisecond}
 
 func TestAPostReachesFollowersThroughAnyNode(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
 		s.eventually("ada has a follower", func() error {
@@ -304,9 +342,10 @@ func TestAPostReachesFollowersThroughAnyNode(t *testing.T) {
 }
 
 func TestASessionSeesItsOwnWritesOnEveryNodeAtOnce(t *testing.T) {
+	t.Parallel()
 	far := lan
 	far.MinDelay, far.MaxDelay, far.Loss = 20*time.Millisecond, 150*time.Millisecond, 0.3
-	simulate(t, 3, far, func(s *simulation) {
+	sharded.simulate(t, far, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for i := range 12 {
 			id := s.post(i%3, ada, fmt.Sprint("post ", i))
@@ -321,6 +360,7 @@ func TestASessionSeesItsOwnWritesOnEveryNodeAtOnce(t *testing.T) {
 }
 
 func TestADeadLeadersFanOutIsTakenOver(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/"+ada.ID, nil, nil)
@@ -440,6 +480,7 @@ func (s *simulation) home(i int, who *account) []string {
 }
 
 func TestBothSidesOfACutGoOnAndAgreeAfterwards(t *testing.T) {
+	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		s.expect(http.StatusNoContent, 0, ada, "PUT", "/v1/users/@ada/following/@bob", nil, nil)

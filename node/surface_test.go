@@ -51,7 +51,8 @@ type attempt struct {
 var shuts = []string{"leave", "forget"}
 
 func TestNoRequestThatTheDocumentAllowsOrForbidsBreaksTheNode(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		f := &surface{simulation: s, random: rand.New(rand.NewPCG(*surfaceSeed, 0)), sent: map[int]int{}}
 		var raw json.RawMessage
 		s.expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &raw)
@@ -379,7 +380,8 @@ func (f *surface) taken(a *attempt, field string) bool {
 }
 
 func TestATextComesBackAsItWasGiven(t *testing.T) {
-	simulate(t, 1, lan, func(s *simulation) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		for _, text := range []string{
 			"<script>alert(1)</script>", `<img src=x onerror="alert('1')">`, "'; DROP TABLE users; --", `\u0041 \n "quoted" \`, "a\u0000b\u0007\u001b[31m",

@@ -22,7 +22,8 @@ func parts(p social.Post) []string {
 // TestATextLeadsWhereItsWriterMeant posts what people type, and reads on another node where
 // it leads.
 func TestATextLeadsWhereItsWriterMeant(t *testing.T) {
-	simulate(t, 2, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		writer, ada, tibor := s.signUp(0, "writer"), s.signUp(1, "ada02"), s.signUp(0, "tibor01")
 		s.signUp(1, "jos")
 		const plot = "https://en.wikipedia.org/wiki/Dune_(novel)#Plot"

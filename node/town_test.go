@@ -26,9 +26,11 @@ const townPassword = "a long password"
 
 var firstPage = social.Cut{}
 
-func inTown(t *testing.T, nodes int, test func(*town)) {
+func inTown(t *testing.T, nodes int, test func(*town)) { layout{nodes: nodes, copies: 3}.inTown(t, test) }
+
+func (l layout) inTown(t *testing.T, test func(*town)) {
 	t.Parallel()
-	simulate(t, nodes, lan, func(s *simulation) {
+	l.simulate(t, lan, func(s *simulation) {
 		w := &town{s, map[string]string{operator: config.Secret{1}.OperatorToken()}}
 		w.join("mia", "ada", "bob")
 		w.done(w.as(operator, 0).SetRole(w.t.Context(), "@mia", social.RoleModerator))

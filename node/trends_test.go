@@ -42,7 +42,8 @@ func (s *simulation) trending(i int, want ...string) {
 }
 
 func TestTagsTrendByTheirAuthorsOnAllNodesAndOnThoseThatAreLeft(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob, eve := s.signUp(0, "ada"), s.signUp(1, "bob"), s.signUp(2, "eve")
 		first := s.post(0, ada, "one #wine of #Port")
 		s.post(1, bob, "another #Wine")
@@ -76,6 +77,7 @@ func TestTagsTrendByTheirAuthorsOnAllNodesAndOnThoseThatAreLeft(t *testing.T) {
 }
 
 func TestAPartitionThatOthersAnswerForIsNeverCountedTwice(t *testing.T) {
+	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		var authors []*account
 		for i := range 8 {

@@ -64,7 +64,8 @@ type delivered struct {
 }
 
 func TestWebhooksAreSentByWhicheverNodeIsLeft(t *testing.T) {
-	simulate(t, 3, lan, func(s *simulation) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
 		ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 		var hook struct {
 			ID     string `json:"id"`
