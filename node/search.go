@@ -9,6 +9,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/services/platform/scatter"
 	"grapevine/services/search"
 	"grapevine/services/search/text"
 	"grapevine/store"
@@ -71,27 +72,21 @@ func (s *searched) Partitions() int { return (*Node)(s).partitions() }
 
 // Deal implements search.Nodes.
 func (s *searched) Deal(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition {
-	deal := map[string][]store.Partition{}
 	ring, self := s.store.Ring(), s.deps.Transport.Self()
 	if ring == nil {
-		return deal
+		return nil
 	}
-	for _, p := range partitions {
-		owners := slices.DeleteFunc(slices.Clone(ring.Owners(p)), func(id p2p.NodeID) bool {
-			return tried(string(id), p) || !s.deps.Members.Alive(id)
+	alive := map[p2p.NodeID]bool{}
+	for _, m := range s.deps.Members.Members() {
+		alive[m.ID] = m.Alive
+	}
+	var fit []p2p.NodeID
+	return scatter.Cover(self, partitions, func(p store.Partition) []p2p.NodeID {
+		fit = slices.DeleteFunc(append(fit[:0], ring.Owners(p)...), func(id p2p.NodeID) bool {
+			return !alive[id] || tried(string(id), p) || id == self && s.store.Lags(p)
 		})
-		if len(owners) == 0 {
-			continue
-		}
-		best := 0
-		if at := slices.Index(owners, self); at >= 0 && !s.store.Lags(p) {
-			best = at
-		} else if at := slices.IndexFunc(owners, func(id p2p.NodeID) bool { return deal[string(id)] != nil }); at >= 0 {
-			best = at
-		}
-		deal[string(owners[best])] = append(deal[string(owners[best])], p)
-	}
-	return deal
+		return fit
+	})
 }
 
 // Ask implements search.Nodes.

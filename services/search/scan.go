@@ -105,10 +105,26 @@ func (s *Service) begin(ctx context.Context, w what, cut social.Cut, parsed func
 	case w.Newest || w.Type == social.SearchUsers:
 		sc.stats.Found = make([]uint64, q.Leafs()) // unused by this order
 	default:
-		sc.stats.Found = make([]uint64, q.Leafs())
-		_, err = s.gather(ctx, request{Step: stepCount, What: w}, func(a answer) { sc.stats.Add(a.Stats) })
+		sc.stats, err = s.statistics(ctx, w, q.Keys())
 	}
 	return sc, limit, err
+}
+
+// statistics returns the sums that the ranking needs. If one node has all partitions, they are
+// not cached: all such nodes then rank exactly alike.
+func (s *Service) statistics(ctx context.Context, w what, keys []string) (text.Statistics, error) {
+	if stats, known := s.common.get(keys); known {
+		return stats, nil
+	}
+	stats, nodes := text.Statistics{Found: make([]uint64, len(keys))}, 0
+	coverage, err := s.gather(ctx, request{Step: stepCount, What: w}, func(a answer) {
+		stats.Add(a.Stats)
+		nodes++
+	})
+	if err == nil && nodes > 1 && coverage.Answered == coverage.Asked {
+		s.common.put(keys, stats)
+	}
+	return stats, err
 }
 
 // verify returns a cut's validated limit and its cursor, whose format differs from that

@@ -355,6 +355,34 @@ func TestPostsAreFoundOnAllNodesOnceEach(t *testing.T) {
 	})
 }
 
+func TestASearchForCommonWordsTakesOneRoundAndRanksAlike(t *testing.T) {
+	simulate(t, 3, func(t *testing.T, w *world) {
+		for i := range 12 {
+			who := w.signUp(fmt.Sprint("user", i), "")
+			for k := range 10 {
+				w.post(who, strings.Repeat("grape ", 1+k%3)+strings.Repeat("vine ", 1+i%4)+fmt.Sprint("n", k), social.Public)
+			}
+		}
+		w.settle()
+		search := func(query string) (next string, requests int) { // the cursor has the score and the statistics
+			w.asked = 0
+			page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: query}, social.Cut{Limit: 5})
+			if err != nil || page.Next == "" {
+				t.Fatalf("%s: %+v, %v", query, page, err)
+			}
+			return page.Next, w.asked
+		}
+		search("grape")
+		search("vine n1")
+		cached, once := search("grape vine")
+		_, rare := search("grape n1")
+		time.Sleep(time.Minute)
+		if counted, twice := search("grape vine"); counted != cached || twice != 2*once || rare != twice {
+			t.Errorf("%s after %d requests, %s after %d; %d for a rare word", cached, once, counted, twice, rare)
+		}
+	})
+}
+
 func TestAPostIsShownOnlyToThoseWhoMaySeeIt(t *testing.T) {
 	simulate(t, 2, func(t *testing.T, w *world) {
 		ada, bob, eve := w.signUp("ada", ""), w.signUp("bob", ""), w.signUp("eve", "")

@@ -82,7 +82,7 @@ func (x *Indexer) answer(ctx context.Context, r request) (answer, error) {
 	case <-ctx.Done():
 		return answer{}, ctx.Err()
 	}
-	wanted := map[store.Partition]bool{}
+	wanted := make(map[store.Partition]bool, len(r.Partitions))
 	var a answer
 	for _, p := range r.Partitions {
 		if x.answers(p) {

@@ -63,6 +63,7 @@ type ServiceConfig struct {
 type Service struct {
 	cfg     ServiceConfig
 	metrics *queryMetrics
+	common  commonWords
 }
 
 // New returns a Service.

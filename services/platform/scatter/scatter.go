@@ -4,6 +4,7 @@ package scatter
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"grapevine/store"
@@ -87,7 +88,7 @@ func GatherWithin[A any](ctx context.Context, askTime time.Duration, nodes Nodes
 				continue
 			}
 			take(sh.answer)
-			missing = without(missing, sh.partitions, sh.unanswered)
+			missing = without(coverage.Asked, missing, sh.partitions, sh.unanswered)
 		}
 		coverage.Answered += left - len(missing)
 	}
@@ -102,21 +103,12 @@ func GatherWithin[A any](ctx context.Context, askTime time.Duration, nodes Nodes
 
 // without returns missing without the partitions that were answered: those in given but
 // not in unanswered.
-func without(missing, given, unanswered []store.Partition) []store.Partition {
-	answered := map[store.Partition]bool{}
+func without(total int, missing, given, unanswered []store.Partition) []store.Partition {
+	answered := make([]bool, total)
 	for _, p := range given {
-		answered[p] = true
+		answered[p] = !slices.Contains(unanswered, p)
 	}
-	for _, p := range unanswered {
-		delete(answered, p)
-	}
-	var left []store.Partition
-	for _, p := range missing {
-		if !answered[p] {
-			left = append(left, p)
-		}
-	}
-	return left
+	return slices.DeleteFunc(slices.Clone(missing), func(p store.Partition) bool { return answered[p] })
 }
 
 // askAll queries all nodes concurrently.
@@ -124,13 +116,22 @@ func askAll[A any](ctx context.Context, askTime time.Duration, deal map[string][
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	answers := make(chan share[A], len(deal))
-	for node, partitions := range deal {
-		go func() {
-			sh := share[A]{node: node, partitions: partitions}
-			sh.answer, sh.unanswered, sh.err = ask(ctx, node, partitions)
-			answers <- sh
-		}()
+	askOne := func(sh share[A]) {
+		sh.answer, sh.unanswered, sh.err = ask(ctx, sh.node, sh.partitions)
+		answers <- sh
 	}
+	// The largest share is usually this node's. It runs on this goroutine, whose stack has grown already.
+	var largest share[A]
+	for node, partitions := range deal {
+		sh := share[A]{node: node, partitions: partitions}
+		if len(sh.partitions) > len(largest.partitions) {
+			sh, largest = largest, sh
+		}
+		if sh.partitions != nil {
+			go askOne(sh)
+		}
+	}
+	askOne(largest)
 	out := make([]share[A], 0, len(deal))
 	for range deal {
 		out = append(out, <-answers) // all end with ctx

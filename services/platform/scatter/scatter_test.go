@@ -3,6 +3,7 @@ package scatter_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -64,5 +65,14 @@ func TestWhereNobodyAnswersThatIsSaid(t *testing.T) {
 		if answered, coverage, err := gather(t, n, "down"); !errors.Is(err, store.ErrUnavailable) || len(answered) > 0 || coverage.Answered > 0 {
 			t.Errorf("%v: %v of %+v: %v", n, answered, coverage, err)
 		}
+	}
+}
+
+func TestPartitionsAreCoveredByThisNodeAndFewOthers(t *testing.T) {
+	t.Parallel()
+	n := nodes{{"a", "self"}, {"a", "d"}, {"b", "d"}, {"c", "d"}, {"c"}, {}}
+	deal := scatter.Cover("self", []store.Partition{0, 1, 2, 3, 4, 5}, func(p store.Partition) []string { return n[p] })
+	if got := fmt.Sprint(deal); got != "map[c:[4] d:[1 2 3] self:[0]]" {
+		t.Error(got)
 	}
 }

@@ -2,6 +2,7 @@ package segments
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/RoaringBitmap/roaring/v2"
 
@@ -139,6 +140,7 @@ func (s snapshot) Postings(field, term string) (text.Postings, error) {
 	key, all := appendKey(nil, field, term), &postings{parts: s.parts}
 	for i, p := range s.parts {
 		if l := p.find(key); l.n > 0 {
+			all.lists = slices.Grow(all.lists, len(s.parts)-i)
 			all.lists = append(all.lists, placed{l, uint64(i)})
 			all.n += uint64(p.count(l, p))
 		}

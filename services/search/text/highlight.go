@@ -49,11 +49,12 @@ type interval struct{ start, end int }
 
 // spans returns the parts of a text that match the query, in order, without overlaps.
 func (q *Query) spans(s string) []interval {
-	ws := words(s)
+	const bytesPerWord = 5 // seldom less
+	ws := wordsIn(make([]word, 0, len(s)/bytesPerWord+1), s)
 	language := languageOf(s, ws)
 	stems := make([]string, len(ws))
-	for i, w := range ws {
-		if !w.run {
+	for i := range ws {
+		if w := &ws[i]; !w.run {
 			stems[i] = w.stem(language)
 		}
 	}
@@ -124,7 +125,7 @@ func (l *leaf) first() string {
 
 // matches returns how many words at the start of ws the leaf matches, 0 for none.
 func (l *leaf) matches(ws []word, stem string, spell *speller, s string) int {
-	w := ws[0]
+	w := &ws[0]
 	either := func(fits func(form string) bool) int {
 		switch {
 		case fits(w.folded) || slices.ContainsFunc(w.also, fits):
@@ -139,7 +140,8 @@ func (l *leaf) matches(ws []word, stem string, spell *speller, s string) int {
 		if !w.run && slices.Contains(l.stems, stem) {
 			return 1
 		}
-		return either(func(form string) bool { return slices.Contains(l.words[0].forms(), form) })
+		asked := &l.words[0]
+		return either(func(form string) bool { return form == asked.folded || slices.Contains(asked.others(), form) })
 	case prefixLeaf:
 		return either(func(form string) bool { return strings.HasPrefix(form, l.first()) })
 	case fuzzyLeaf:

@@ -172,7 +172,12 @@ func (w *word) stemmed(code string) Term {
 	if code == Unknown && ascii(w.lower) {
 		code = "en"
 	}
-	place := &stemmed[w.hash%uint64(len(stemmed))]
+	// A word of a query is stemmed in every language, and each stem needs a place of its own.
+	at := w.hash
+	for i := range len(code) {
+		at = 31*at + uint64(code[i])
+	}
+	place := &stemmed[at%uint64(len(stemmed))]
 	if stem, known := place.get(code, w.lower); known {
 		return stem
 	}

@@ -116,6 +116,16 @@ func ParseTag(q string) (string, error) {
 	return "", nil
 }
 
+// Keys returns a key for each leaf. Words with the same key have the same statistics. Other
+// leafs have "".
+func (q *Query) Keys() []string {
+	keys := make([]string, len(q.leafs))
+	for i, l := range q.leafs {
+		keys[i] = strings.Join(l.stems, "\x00")
+	}
+	return keys
+}
+
 // Leafs returns the number of leafs of the query, which is the length of
 // Statistics.Found.
 func (q *Query) Leafs() int { return len(q.leafs) }

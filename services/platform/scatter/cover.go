@@ -1,0 +1,46 @@
+package scatter
+
+import (
+	"slices"
+
+	"grapevine/store"
+)
+
+// Cover assigns each partition to one of its candidates, and uses few nodes: first this one, and
+// then whichever can take the most of what is left (greedy set cover). The same input gives the
+// same result. Partitions without a candidate are left out.
+func Cover[Node ~string](self Node, partitions []store.Partition, candidates func(store.Partition) []Node) map[string][]store.Partition {
+	nodes, number := []Node{self}, map[Node]int{self: 0}
+	offers := make([][]int, 1) // by node, the indexes of its partitions
+	for i, p := range partitions {
+		for _, node := range candidates(p) {
+			n, known := number[node]
+			if !known {
+				n, number[node] = len(nodes), len(nodes)
+				nodes, offers = append(nodes, node), append(offers, nil)
+			}
+			offers[n] = append(offers[n], i)
+		}
+	}
+	deal, taken := map[string][]store.Partition{}, make([]bool, len(partitions))
+	for best := 0; ; {
+		if len(offers[best]) > 0 {
+			share := make([]store.Partition, len(offers[best]))
+			for k, i := range offers[best] {
+				share[k], taken[i] = partitions[i], true
+			}
+			deal[string(nodes[best])] = share
+		}
+		for n := range offers {
+			offers[n] = slices.DeleteFunc(offers[n], func(i int) bool { return taken[i] })
+		}
+		for n := range offers {
+			if len(offers[n]) > len(offers[best]) {
+				best = n
+			}
+		}
+		if len(offers[best]) == 0 {
+			return deal
+		}
+	}
+}
