@@ -9,33 +9,38 @@ import (
 	"grapevine/p2p"
 )
 
-// TestAPostAndAFollowMadeOnTwoSidesOfACutMeet, wherever the cut was and however
-// long it lasted.
+// TestAPostAndAFollowMadeOnTwoSidesOfACutMeet, however long the cut lasted. There are many
+// authors, so that the leaders of their partitions are on either side.
 func TestAPostAndAFollowMadeOnTwoSidesOfACutMeet(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
-	for left := range 3 {
-		for _, lasted := range []time.Duration{5 * time.Second, 3 * time.Hour} {
-			t.Run(fmt.Sprint("node ", left, " alone for ", lasted), func(t *testing.T) {
-				simulate(t, 3, lan, func(s *simulation) {
-					ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
-					s.converge()
-					one, other := (left+1)%3, (left+2)%3
-					s.net.Partition([]p2p.NodeID{s.nodes[left].id}, []p2p.NodeID{s.nodes[one].id, s.nodes[other].id})
-					time.Sleep(5 * time.Second)
+	for _, lasted := range []time.Duration{5 * time.Second, 3 * time.Hour} {
+		t.Run(fmt.Sprint("for ", lasted), func(t *testing.T) {
+			simulate(t, 3, lan, func(s *simulation) {
+				var authors, readers [12]*account
+				for i := range authors {
+					authors[i], readers[i] = s.signUp(0, fmt.Sprint("ada", i)), s.signUp(1, fmt.Sprint("bob", i))
+				}
+				s.converge()
+				s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
+				time.Sleep(5 * time.Second)
+				for i, ada := range authors {
+					bob, posts, follows := readers[i], i%2, 1-i%2
 					ada.seen, bob.seen = "", "" // what they did before is everywhere
-					s.post(left, ada, "by ada")
-					s.expect(http.StatusNoContent, one, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
-					s.lists(other, nil, "/v1/users/"+ada.ID+"/followers", "bob")
-					time.Sleep(lasted)
-					s.net.Heal()
-					s.converge()
+					s.post(posts, ada, "by ada")
+					s.expect(http.StatusNoContent, follows, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
+					s.lists(follows, nil, "/v1/users/"+ada.ID+"/followers", fmt.Sprint("bob", i))
+				}
+				time.Sleep(lasted)
+				s.net.Heal()
+				s.converge()
+				for _, bob := range readers {
 					bob.seen = ""
 					for i := range 3 {
 						s.homeShows(i, bob, "by ada")
 					}
-				})
+				}
 			})
-		}
+		})
 	}
 }

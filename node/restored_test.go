@@ -16,14 +16,12 @@ import (
 
 	"grapevine/node/client"
 	"grapevine/node/config"
-	"grapevine/p2p/simnet"
 	"grapevine/services/social"
-	"grapevine/store/memdb"
 )
 
 // TestARestoredClusterAnswersLikeTheOneThatWasBackedUp has people do things at random, and
-// compares every answer to them before a backup with that of a new cluster that has the
-// backup. Nobody is told again of what they knew.
+// compares every answer to them before a backup with that of a new, sharded cluster that has
+// the backup. Nobody is told again of what they knew.
 func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
@@ -48,21 +46,19 @@ func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
 					s.t.Fatal(err)
 				}
 
-				fresh := &simulation{t: s.t, net: simnet.New(lan), hooks: newInboxOfHooks(), nodes: []*simulated{{id: "node-a", db: memdb.New()}}}
-				defer fresh.close()
-				fresh.start(0)
-				fresh.converge()
-				if _, err := fresh.operator().RestoreAll(s.t.Context(), file, false, nil); err != nil {
-					s.t.Fatal(err)
-				}
-				time.Sleep(time.Minute)
-				w.simulation = fresh
-				for op, what := range compare(w.answers(), before) {
-					s.t.Errorf("%s: %s", op, strings.NewReplacer("with what is hidden:   ", "restored:", "without what is hidden:", "before:  ").Replace(what))
-				}
-				for url, events := range fresh.hooks.got {
-					s.t.Errorf("%s is sent %d events again", url, len(events))
-				}
+				scattered.open(s.t, lan, nil).run(func(fresh *simulation) {
+					if _, err := fresh.operator().RestoreAll(s.t.Context(), file, false, nil); err != nil {
+						s.t.Fatal(err)
+					}
+					time.Sleep(time.Minute)
+					w.simulation = fresh
+					for op, what := range compare(w.answers(), before) {
+						s.t.Errorf("%s: %s", op, strings.NewReplacer("with what is hidden:   ", "restored:", "without what is hidden:", "before:  ").Replace(what))
+					}
+					for url, events := range fresh.hooks.got {
+						s.t.Errorf("%s is sent %d events again", url, len(events))
+					}
+				})
 			})
 		})
 	}
@@ -157,9 +153,10 @@ var ofTheMoment = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\d+
 func (w *world) answers() []heard {
 	w.t.Helper()
 	var all []heard
+	operations := w.operations()
 	for _, viewer := range []string{visitor, "ada", "eve", "follower", "mentioned", "muter"} {
-		v := &viewing{world: w, viewer: viewer, wrong: map[string]string{}}
-		for _, op := range w.operations() {
+		v := &viewing{world: w, viewer: viewer}
+		for _, op := range operations {
 			if r := rules[op.ID]; op.changes() != "" || r.figures || strings.HasPrefix(op.path, "/v1/cluster/") {
 				continue
 			}
@@ -172,7 +169,10 @@ func (w *world) answers() []heard {
 		}
 		for i := range v.heard {
 			h := &v.heard[i]
-			h.question, h.said = fmt.Sprintf("%s %d: %s", viewer, i, h.question), ofTheMoment.ReplaceAllString(h.said, "")
+			h.question = fmt.Sprintf("%s %d: %s", viewer, i, h.question)
+			if strings.Contains(h.said, `"exported_at"`) || strings.Contains(h.said, `"oldest_seconds"`) { // far quicker than the expression
+				h.said = ofTheMoment.ReplaceAllString(h.said, "")
+			}
 		}
 		all = append(all, v.heard...)
 	}

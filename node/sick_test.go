@@ -273,12 +273,16 @@ func TestASickNodeDoesNotMakeTheOthersSlow(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				blind, seen := suffer(t, s, false, 8*time.Second), suffer(t, s, true, 8*time.Second)
+				if testing.Verbose() { // only for comparison
+					blind := suffer(t, s, false, 8*time.Second)
+					t.Logf("blindly: reads: %s; lists: %s; writes: %s", blind.reads, blind.lists, blind.writes)
+				}
+				seen := suffer(t, s, true, 8*time.Second)
 				for _, what := range []struct {
-					name        string
-					seen, blind *took
-				}{{"reads", seen.reads, blind.reads}, {"lists", seen.lists, blind.lists}, {"writes", seen.writes, blind.writes}} {
-					t.Logf("%s: %s; blindly %s", what.name, what.seen, what.blind)
+					name string
+					seen *took
+				}{{"reads", seen.reads}, {"lists", seen.lists}, {"writes", seen.writes}} {
+					t.Logf("%s: %s", what.name, what.seen)
 					if p99 := what.seen.percentile(99); p99 > 15*time.Millisecond {
 						t.Errorf("the 99th percentile of %s is %s", what.name, p99)
 					}

@@ -28,13 +28,13 @@ import (
 // simulation is a cluster of complete nodes with the production wiring, on in-memory
 // engines and a simulated network, in virtual time.
 type simulation struct {
-	t     *testing.T
+	t      *testing.T
 	layout layout
-	net   *simnet.Network
-	nodes []*simulated
-	hooks *inboxOfHooks
-	mail  mailbox
-	depot func(node int) archive.Depot // of scheduled backups; nil for none
+	net    *simnet.Network
+	nodes  []*simulated
+	hooks  *inboxOfHooks
+	mail   mailbox
+	depot  func(node int) archive.Depot // of scheduled backups; nil for none
 	// outdated has the ids of the nodes that pass for an earlier release.
 	outdated sync.Map
 	// configure, if set, adjusts the nodes that start from then on.

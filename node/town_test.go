@@ -26,7 +26,9 @@ const townPassword = "a long password"
 
 var firstPage = social.Cut{}
 
-func inTown(t *testing.T, nodes int, test func(*town)) { layout{nodes: nodes, copies: 3}.inTown(t, test) }
+func inTown(t *testing.T, nodes int, test func(*town)) {
+	layout{nodes: nodes, copies: 3}.inTown(t, test)
+}
 
 func (l layout) inTown(t *testing.T, test func(*town)) {
 	t.Parallel()

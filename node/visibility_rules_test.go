@@ -31,7 +31,7 @@ const (
 )
 
 var (
-	filters  = []string{"", "?replies=false", "?replies=true", "?author=@ada", "?tag=grape", "?since=2000-01-01T01:00:55Z", "?until=2000-01-01T01:00:55Z"}
+	filters  = []string{"", "?replies=false", "?replies=true", "?author=@ada", "?tag=grape", "?since=2000-01-01T00:01:55Z", "?until=2000-01-01T00:01:55Z"}
 	searches = []string{
 		"?q=common", "?q=&author=@ada&sort=newest", "?q=common+OR+%22secret+plan+is+zanzibar%22", "?q=zan*", "?q=secret+answer+correction", "?q=%23hush",
 		"?type=tags&q=hus", "?type=users&q=f",

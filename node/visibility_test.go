@@ -10,20 +10,26 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"grapevine/p2p/simnet"
 )
 
 // viewers are those whose views are compared.
 var viewers = append([]string{visitor}, people...)
 
+// instant is a network without delays, so that things are made at the same times in all worlds.
+var instant = simnet.Options{}
+
 // TestNobodyLearnsWhatTheyMayNotSee compares, for each viewer, two worlds that differ only
 // in what this viewer may not know: in one of them it never happened. Every operation must
 // reply the same in both. In the world where everything happened, everybody finds what he
-// may see, and nothing else.
+// may see, and nothing else. That world is sharded and the others have one node, so where the data
+// lies must make no difference either.
 func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
 	whole := map[string]*viewing{}
-	simulate(t, 1, lan, func(s *simulation) {
+	scattered.simulate(t, instant, func(s *simulation) {
 		w := newWorld(s, "")
 		w.live()
 		for _, viewer := range viewers {
@@ -39,7 +45,7 @@ func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 			t.Run(viewer, func(t *testing.T) {
 				t.Parallel()
 				var without *viewing
-				simulate(t, 1, lan, func(s *simulation) {
+				simulate(t, 1, instant, func(s *simulation) {
 					w := newWorld(s, viewer)
 					w.live()
 					without = w.look(viewer)

@@ -27,7 +27,7 @@ type viewing struct {
 	*world
 	viewer string
 	heard  []heard
-	wrong  map[string]string // what is plainly against the rules, by operation
+	wrong  map[string]string // what is plainly against the rules, by operation; nil not to check
 }
 
 // ask sends a request as the viewer and returns the reply. It keeps the reply under the
@@ -52,7 +52,9 @@ func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.Re
 	}
 	w := httptest.NewRecorder()
 	v.nodes[0].Handler().ServeHTTP(w, r)
-	v.check(op, q.path+q.body, w)
+	if v.wrong != nil {
+		v.check(op, q.path+q.body, w)
+	}
 	header := w.Header().Clone()
 	header.Del("Content-Length")
 	header.Del("ETag") // it follows from the body

@@ -89,7 +89,7 @@ type world struct {
 }
 
 // begin is when everything begins, in virtual time.
-var begin = time.Date(2000, 1, 1, 1, 0, 0, 0, time.UTC)
+var begin = time.Date(2000, 1, 1, 0, 1, 0, 0, time.UTC)
 
 // pause separates the acts. It is long enough for all consequences of an act.
 const pause = 500 * time.Millisecond
