@@ -85,16 +85,6 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Cut)
 	return page, err
 }
 
-// EndingWith returns the conversation of who whose last post is a direct post that who may see.
-func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social.Post) (shown, error) {
-	last := entry{id: p.ID, post: p, Directed: schema.Directed{Conversation: schema.ConversationID(p.Author, p.Mentions), By: p.Author}}
-	found, err := s.show(ctx, who, []entry{last})
-	if err != nil {
-		return shown{}, err
-	}
-	return found[0], nil
-}
-
 // chunk is how many rows are read at once.
 const chunk = 100
 

@@ -49,11 +49,18 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	if err != nil {
 		return shown{}, err
 	}
-	var last []entry
-	if p := posts[0]; p != nil {
-		if last, err = s.listed(ctx, who, []entry{{id: p.ID, Directed: schema.Directed{Conversation: id, By: p.Author}, post: p}}); err != nil {
-			return shown{}, err
-		}
+	if posts[0] == nil {
+		return shown{}, noConversation(id)
+	}
+	return s.EndingWith(ctx, who, posts[0])
+}
+
+// EndingWith is Get for the conversation whose last post is p, a direct post that who may see.
+func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social.Post) (social.Conversation[*social.Post], error) {
+	id := schema.ConversationID(p.Author, p.Mentions)
+	last, err := s.listed(ctx, who, []entry{{id: p.ID, Directed: schema.Directed{Conversation: id, By: p.Author}, post: p}})
+	if err != nil {
+		return shown{}, err
 	}
 	if len(last) == 0 {
 		return shown{}, noConversation(id)
