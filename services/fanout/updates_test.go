@@ -30,19 +30,19 @@ func TestAQuoteNotifiesTheAuthorWhoMaySeeIt(t *testing.T) {
 		w.post(bob, social.NewPost{Text: "hidden", Quote: post, Visibility: social.Followers})
 		quote := w.post(bob, social.NewPost{Text: "look", Quote: post})
 		w.wantTold(ann, "quoted", "quote by bob*")
-		if n, err := w.notify().Unread(t.Context(), ann); n != 1 {
+		if n, err := w.notify().Unread(w.t.Context(), ann); n != 1 {
 			t.Errorf("%d are unread, %v", n, err)
 		}
-		w.must(w.posts.Delete(t.Context(), bob, quote))
+		w.must(w.posts.Delete(w.t.Context(), bob, quote))
 		w.wantTold(ann, "after the quote was deleted")
-		w.must(w.posts.Delete(t.Context(), ann, post))
+		w.must(w.posts.Delete(w.t.Context(), ann, post))
 		w.wantNone(schema.FamilyQuote, schema.FamilyNotification)
 	})
 }
 
 func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
 	inBubble(t, func(w *world) {
-		l, ctx := newLog(w), t.Context()
+		l, ctx := newLog(w), w.t.Context()
 		w.start(l, true, nil)
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")
 		post := w.post(ann, social.NewPost{Text: "hello"})
@@ -84,7 +84,7 @@ func (h held) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {
 func TestTheEndOfAPollNotifiesAuthorAndVotersEvenWithoutItsLeader(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
-		ctx, stop := context.WithCancel(t.Context())
+		ctx, stop := context.WithCancel(w.t.Context())
 		defer stop()
 		go w.posts.ClosePolls(ctx, held{w.rows}, func(store.Slot) bool { return false })
 		ann, bob, eve := w.signUp("ann"), w.signUp("bob"), w.signUp("eve")

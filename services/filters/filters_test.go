@@ -95,7 +95,7 @@ func TestFiltersAreLimitedRepeatableAndWaitForAnUpgrade(t *testing.T) {
 	for i := range social.MaxFilterEntries {
 		n.Keywords = append(n.Keywords, social.FilterKeyword{Keyword: strconv.Itoa(i)})
 	}
-	if first, again := must(w.Create(ctx, w.ann, n)), must(w.Create(ctx, w.ann, n)); !slices.Equal(first.Keywords, again.Keywords) {
+	if first, again := must(w.Create(ctx, w.ann, n)), must(w.Create(ctx, w.ann, n)); !slices.Equal(first.Keywords, again.Keywords) || first.Keywords[0].ID == "" {
 		t.Error("the repeated request returned other keywords")
 	}
 	n.Key, n.Keywords = "", n.Keywords[:1]

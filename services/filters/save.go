@@ -108,7 +108,7 @@ func fits(stored schema.Filters, old, f social.ContentFilter) error {
 func (s *Service) identify(old social.ContentFilter, f *social.ContentFilter) {
 	unused := map[string]bool{}
 	for id := range parts(old) {
-		unused[id] = id != f.ID
+		unused[id] = id != f.ID && id != ""
 	}
 	slot, _ := social.SlotOf(f.ID)
 	at := s.Now()

@@ -2,7 +2,7 @@ package mastodon_test
 
 import (
 	"net/url"
-	"slices"
+	"strings"
 	"testing"
 )
 
@@ -61,14 +61,12 @@ func TestMutedWordsAndOldFiltersAreViewsOfFilters(t *testing.T) {
 	ada := signUp(t, "ada")
 	wantWords := func(want ...string) {
 		t.Helper()
-		if got := must(ada.v1().MutedWords(t.Context())).Words; !slices.Equal(got, want) {
-			t.Errorf("muted words are %q, want %q", got, want)
-		}
+		ada.await("/v1/users/me/muted-words", "words.*", strings.Join(want, " "))
 	}
 	if err := ada.v1().MuteWords(t.Context(), "rain", "snow"); err != nil {
 		t.Fatal(err)
 	}
-	words := ada.get(filtersPath).has("*.filter_action", "hide", "0.keywords.*.keyword", "rain snow")
+	words := ada.await(filtersPath, "*.filter_action", "hide").has("0.keywords.*.keyword", "rain snow")
 	ada.post(filtersPath+"/"+words.at("0.id")+"/keywords", object{"keyword": "hail", "whole_word": true})
 	ada.do("DELETE", filtersPath+"/keywords/"+words.at("0.keywords.0.id"), nil)
 	wantWords("snow", "hail")

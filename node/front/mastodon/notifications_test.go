@@ -100,13 +100,11 @@ func TestGroupsOfNotificationsAndMarkersAgreeWithV1(t *testing.T) {
 	const markers = "/api/v1/markers?timeline[]=home&timeline[]=notifications"
 	ada.get(markers).has("home", nil, "notifications", nil)
 	ada.post("/api/v1/markers", url.Values{"home[last_read_id]": {post}, "notifications[last_read_id]": {number}}).has("home.version", 1)
-	if unread := must(ada.v1().UnreadNotifications(t.Context())); unread.Count != 1 {
-		t.Errorf("/v1 counts %d unread, want 1", unread.Count)
-	}
+	ada.await("/v1/notifications/unread", "count", 1)
 	if err := ada.v1().ReadNotifications(t.Context(), ids[0]); err != nil {
 		t.Fatal(err)
 	}
-	ada.get(markers).has("home.last_read_id", post, "notifications.last_read_id", ids[0], "notifications.version", 2)
+	ada.await(markers, "notifications.last_read_id", ids[0]).has("home.last_read_id", post, "notifications.version", 2)
 	ada.get(groupsPath+"/unread_count").has("count", 0)
 	ada.try("POST", "/api/v1/markers", object{"home": object{"last_read_id": "what?"}}).is(422)
 
@@ -167,9 +165,7 @@ func TestConversationsAreReadAndRemoved(t *testing.T) {
 	ada, bob, eve := signUp(t, "ada"), signUp(t, "bob"), signUp(t, "eve")
 	unread := func(want int) {
 		t.Helper()
-		if got := must(ada.v1().UnreadConversations(t.Context())); got.Count != want {
-			t.Errorf("%d conversations are unread, want %d", got.Count, want)
-		}
+		ada.await("/v1/conversations/unread", "count", want)
 	}
 	older := bob.publish("@"+ada.name+" one", "visibility", "direct")
 	newer := eve.then().publish("@"+ada.name+" two", "visibility", "direct")
