@@ -79,29 +79,40 @@ func (c *call) accounts(users []social.User) ([]*account, error) {
 	}
 	all := make([]*account, len(users))
 	for i, u := range users {
-		all[i] = c.renderAccount(u, counts[i])
+		all[i] = c.renderAccount(person{u, counts[i]})
 	}
 	return all, nil
 }
 
-// accountsByID renders the users of ids, which may repeat, without those that do not exist.
-func (c *call) accountsByID(ids []string) (map[string]*account, error) {
+// person is what an account is rendered from.
+type person struct {
+	user   social.User
+	counts accountCounts
+}
+
+// people reads the users of ids, which may repeat, and leaves out those that do not exist.
+func (c *call) people(ids []string) (map[string]person, error) {
 	if len(ids) == 0 {
-		return map[string]*account{}, nil
+		return nil, nil
 	}
 	users, err := c.f.Users.GetMany(c.ctx, slices.Compact(slices.Sorted(slices.Values(ids))))
 	if err != nil {
 		return nil, err
 	}
-	all, err := c.accounts(users)
-	byID := make(map[string]*account, len(all))
-	for _, a := range all {
-		byID[a.ID] = a
+	counts, err := c.countsOf(users)
+	byID := make(map[string]person, len(users))
+	for i, u := range users {
+		byID[u.ID] = person{u, counts[i]}
 	}
 	return byID, err
 }
 
-func (c *call) renderAccount(u social.User, n accountCounts) *account {
+// renderAccount returns nil for the zero person.
+func (c *call) renderAccount(p person) *account {
+	u, n := p.user, p.counts
+	if u.ID == "" {
+		return nil
+	}
 	address, avatar, header := c.profileURL(u.Username), c.pictureURL(u.Avatar, defaultAvatar), c.pictureURL(u.Header, defaultHeader)
 	a := &account{
 		ID: u.ID, Username: u.Username, Acct: u.Username, DisplayName: u.DisplayName, Locked: u.Locked,

@@ -78,7 +78,7 @@ func (c *call) conversations(talks []talk) ([]*conversation, error) {
 	for _, t := range talks {
 		ids = appendPeople(ids, t.LastPost) // these are all its people
 	}
-	people, err := c.accountsByID(ids)
+	people, err := c.people(ids)
 	if err != nil {
 		return nil, err
 	}
@@ -86,12 +86,12 @@ func (c *call) conversations(talks []talk) ([]*conversation, error) {
 	for i, t := range talks {
 		all[i] = &conversation{ID: t.ID, Unread: t.Unread, LastStatus: c.renderStatus(t.LastPost, people)}
 		for _, u := range t.People {
-			if a := people[u.ID]; a != nil {
+			if a := c.renderAccount(people[u.ID]); a != nil {
 				all[i].Accounts = append(all[i].Accounts, a)
 			}
 		}
-		if len(all[i].Accounts) == 0 && people[c.who.User] != nil { // apps expect at least one
-			all[i].Accounts = []*account{people[c.who.User]}
+		if len(all[i].Accounts) == 0 && people[c.who.User].user.ID != "" { // apps expect at least one
+			all[i].Accounts = []*account{c.renderAccount(people[c.who.User])}
 		}
 	}
 	return all, nil

@@ -121,8 +121,8 @@ func (c *call) contact(about community) (*account, error) {
 	if about.ContactUser == "" {
 		return nil, nil
 	}
-	people, err := c.accountsByID([]string{about.ContactUser})
-	return people[about.ContactUser], unlessUnavailable(err)
+	people, err := c.people([]string{about.ContactUser})
+	return c.renderAccount(people[about.ContactUser]), unlessUnavailable(err)
 }
 
 func (c *call) thumbnail(about community) object {

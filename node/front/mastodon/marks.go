@@ -116,6 +116,6 @@ func (f *Front) saved(kind social.MarkKind) handler {
 		if len(page.Items) > 0 {
 			c.link(page.Next, strings.TrimPrefix(page.Prev, newerCursor))
 		}
-		return c.statuses(page.Items)
+		return c.encodeStatuses(page.Items)
 	}
 }

@@ -87,6 +87,7 @@ type Front struct {
 	table   []*route
 	mounted http.Handler
 	counts  *cache.Cache[accountCounts]
+	encoded *cache.Cache[*encodedStatus]
 }
 
 // New returns the front.
@@ -96,7 +97,11 @@ func New(cfg Config) (*Front, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mastodon: make the cache of counts: %w", err)
 	}
-	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: counts}
+	encoded, err := newStatusCache()
+	if err != nil {
+		return nil, fmt.Errorf("mastodon: make the cache of statuses: %w", err)
+	}
+	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: counts, encoded: encoded}
 	f.routes()
 	f.mux.HandleFunc("/", f.noRoute)
 	f.mounted = cfg.Gateway.Mount(f)

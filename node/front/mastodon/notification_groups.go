@@ -130,7 +130,7 @@ func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, 
 			Key: n.GroupKey, Count: e.Count, Type: n.Type, MostRecent: notificationNumber(e.ID), PageMinID: e.ID, PageMaxID: e.ID, Latest: e.CreatedAt,
 		}
 		for _, u := range e.Actors {
-			a := people[u.ID]
+			a := c.renderAccount(people[u.ID])
 			if a == nil {
 				continue
 			}

@@ -146,8 +146,8 @@ func (c *call) notifications(items []inboxItem) ([]*notification, error) {
 	return all, nil
 }
 
-// peopleOf renders the accounts that notifications and their posts show.
-func (c *call) peopleOf(items []inboxItem) (map[string]*account, error) {
+// peopleOf reads the accounts that notifications and their posts show.
+func (c *call) peopleOf(items []inboxItem) (map[string]person, error) {
 	var ids []string
 	for _, e := range items {
 		ids = appendPeople(ids, e.Post)
@@ -155,13 +155,13 @@ func (c *call) peopleOf(items []inboxItem) (map[string]*account, error) {
 			ids = append(ids, u.ID)
 		}
 	}
-	return c.accountsByID(ids)
+	return c.people(ids)
 }
 
-func (c *call) renderNotification(e inboxItem, people map[string]*account) *notification {
+func (c *call) renderNotification(e inboxItem, people map[string]person) *notification {
 	n := &notification{
 		ID: e.ID, Type: notificationTypes[e.Kind], GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
-		Account: people[e.Actors[0].ID], Status: c.renderStatus(e.Post, people),
+		Account: c.renderAccount(people[e.Actors[0].ID]), Status: c.renderStatus(e.Post, people),
 	}
 	if n.Type == "" || n.Account == nil || e.Post != nil && n.Status == nil {
 		return nil

@@ -136,6 +136,10 @@ func (c *call) id() string { return c.Request.PathValue("id") }
 
 // reply sends a value as JSON.
 func (c *call) reply(status int, v any) {
+	if body, encoded := v.(rawJSON); encoded {
+		writeJSON(c.Exchange, status, body)
+		return
+	}
 	body, err := social.JSON(v)
 	if err != nil {
 		c.Fail(err)

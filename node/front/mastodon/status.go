@@ -110,11 +110,7 @@ func (c *call) status(p *social.Post) (*status, error) {
 // statuses renders posts in their order, and reads all their accounts at once. It leaves out
 // nil, and posts whose author is gone.
 func (c *call) statuses(posts []*social.Post) ([]*status, error) {
-	var ids []string
-	for _, p := range posts {
-		ids = appendPeople(ids, p)
-	}
-	people, err := c.accountsByID(ids)
+	people, err := c.peopleIn(posts)
 	if err != nil {
 		return nil, err
 	}
@@ -125,6 +121,14 @@ func (c *call) statuses(posts []*social.Post) ([]*status, error) {
 		}
 	}
 	return all, nil
+}
+
+func (c *call) peopleIn(posts []*social.Post) (map[string]person, error) {
+	ids := make([]string, 0, len(posts))
+	for _, p := range posts {
+		ids = appendPeople(ids, p)
+	}
+	return c.people(ids)
 }
 
 // appendPeople appends the ids of the accounts that rendering a post needs.
@@ -138,11 +142,12 @@ func appendPeople(ids []string, p *social.Post) []string {
 	return appendPeople(appendPeople(append(ids, p.Author), p.Reposted), p.Quoted)
 }
 
-func (c *call) renderStatus(p *social.Post, people map[string]*account) *status {
-	if p == nil || people[p.Author] == nil {
+// renderStatus must depend on nothing but what encodeStatus compares.
+func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
+	if p == nil || people[p.Author].user.ID == "" {
 		return nil
 	}
-	author := people[p.Author]
+	author := c.renderAccount(people[p.Author])
 	address := author.URL + "/" + p.ID
 	s := &status{
 		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
@@ -178,7 +183,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]*account) *status 
 }
 
 // mentions returns the accounts that a post names and, for a direct post, its other readers.
-func (c *call) mentions(p *social.Post, people map[string]*account) []mention {
+func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 	var all []mention
 	add := func(id, name string) {
 		if name != "" && !slices.ContainsFunc(all, func(m mention) bool { return m.ID == id }) {
@@ -188,9 +193,9 @@ func (c *call) mentions(p *social.Post, people map[string]*account) []mention {
 	for _, e := range p.Entities {
 		add(e.User, e.Username)
 	}
-	for _, id := range p.Mentions {
-		if a := people[id]; a != nil && p.Visibility == social.Direct {
-			add(id, a.Username)
+	if p.Visibility == social.Direct {
+		for _, id := range p.Mentions {
+			add(id, people[id].user.Username)
 		}
 	}
 	return all

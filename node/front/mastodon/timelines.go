@@ -22,12 +22,12 @@ type postPage = social.Page[*social.Post]
 func postID(p *social.Post) string { return p.ID }
 
 // timeline answers with a page of a list of posts that is sorted by id.
-func (c *call) timeline(fetch func(social.Cut) (postPage, error)) ([]*status, error) {
+func (c *call) timeline(fetch func(social.Cut) (postPage, error)) (rawJSON, error) {
 	posts, err := pageByID(c, statusPage, postID, fetch)
 	if err != nil {
 		return nil, err
 	}
-	return c.statuses(posts)
+	return c.encodeStatuses(posts)
 }
 
 func (f *Front) homeTimeline(c *call) (any, error) {

@@ -1,6 +1,7 @@
 package mastodon_test
 
 import (
+	"net/http/httptest"
 	"regexp"
 	"slices"
 	"strings"
@@ -101,4 +102,45 @@ func TestListsAreKept(t *testing.T) {
 	ada.get("/api/v1/accounts/"+bob.id+"/lists").has("#", 0)
 	ada.do("DELETE", list, nil)
 	ada.try("GET", list, nil).is(404)
+}
+
+func TestATimelineShowsEachChangeToItsViewer(t *testing.T) {
+	t.Parallel()
+	ada, bob := signUp(t, "ada"), signUp(t, "bob")
+	id := ada.publish("one")
+	ada.post(statuses+"/"+id+"/pin", nil)
+	profile := ada.cluster.url() + accounts + ada.id + "/statuses" // the base URL is part of a status
+	ada.get(profile).has("0.pinned", true)
+	bob.await(profile, "0.id", id).has("0.pinned", false)
+	bob.post(statuses+"/"+id+"/bookmark", nil)
+	bob.get(profile).has("0.bookmarked", true)
+	visitor(t).await(profile, "0.id", id).has("0.bookmarked", false)
+	ada.do("PATCH", accounts+"update_credentials", object{"display_name": "Countess"})
+	ada.get(profile).has("0.account.display_name", "Countess")
+	ada.do("PUT", statuses+"/"+id, object{"status": "two"})
+	ada.get(profile).has("0.content", "<p>two</p>")
+}
+
+// BenchmarkHome reads 20 posts of different accounts from one node, through both APIs.
+func BenchmarkHome(b *testing.B) {
+	c := startCluster(b, 1, nil)
+	defer c.close()
+	reader := c.signUp(b, "reader")
+	for range 20 {
+		author := c.signUp(b, "author")
+		reader.post(accounts+author.id+"/follow", nil)
+		author.publish("a post of ordinary length for @" + reader.name + ", with a #hashtag and a few more words")
+	}
+	reader.await("/api/v1/timelines/home", "#", 20)
+	for name, path := range map[string]string{"v1": "/v1/timelines/home?limit=20", "mastodon": "/api/v1/timelines/home"} {
+		b.Run(name, func(b *testing.B) {
+			r := httptest.NewRequestWithContext(b.Context(), "GET", path, nil)
+			r.Header.Set("Authorization", "Bearer "+reader.token)
+			r.Header.Set("Accept-Encoding", "gzip")
+			b.ReportAllocs()
+			for b.Loop() {
+				c.nodes[0].Handler().ServeHTTP(httptest.NewRecorder(), r)
+			}
+		})
+	}
 }

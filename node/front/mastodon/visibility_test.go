@@ -143,8 +143,9 @@ func makeSecrets(t *testing.T) *secrets {
 
 	add := func(name string, post bool, readers string, create func(mark string) string) string {
 		mark := name + "of" + ada.name
-		w.all = append(w.all, secret{create(mark), mark, post, strings.Fields(readers)})
-		return w.all[len(w.all)-1].id
+		id := create(mark)
+		w.all = append(w.all, secret{id, mark, post, strings.Fields(readers)})
+		return id
 	}
 	write := func(name, readers string, more ...any) string {
 		return add(name, true, readers, func(mark string) string { return ada.publish(mark+" @"+mentioned.name+" #"+ada.name, more...) })

@@ -1,0 +1,89 @@
+package mastodon
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"sync/atomic"
+
+	"grapevine/services/platform/cache"
+	"grapevine/services/social"
+)
+
+// rawJSON is a reply that is already encoded.
+type rawJSON []byte
+
+// encodedStatus is the JSON of a status, with everything that it was made from. Most viewers see a
+// post alike, and comparing costs much less than rendering. An entry is used only for equal
+// input, so nothing needs invalidation and no viewer gets what was meant for another.
+type encodedStatus struct {
+	post   atomic.Pointer[social.Post] // the latest that was equal, since services often return it again
+	people []person                    // as appendPeople names them
+	json   []byte
+}
+
+const (
+	statusCacheBytes = 32 << 20
+	statusEntryBytes = 1024 // of an entry and its post, without texts
+)
+
+func newStatusCache() (*cache.Cache[*encodedStatus], error) {
+	return cache.New(statusCacheBytes, func(_ string, e *encodedStatus) uint32 { return uint32(len(e.json)*3/2 + statusEntryBytes) })
+}
+
+// encodeStatuses is statuses for a page that is the whole reply.
+func (c *call) encodeStatuses(posts []*social.Post) (rawJSON, error) {
+	people, err := c.peopleIn(posts)
+	if err != nil {
+		return nil, err
+	}
+	items, size := make([][]byte, 0, len(posts)), len("[]")
+	for _, p := range posts {
+		item, err := c.encodeStatus(p, people)
+		if err != nil {
+			return nil, err
+		}
+		if item != nil {
+			items, size = append(items, item), size+len(item)+1
+		}
+	}
+	page := append(make(rawJSON, 0, size), '[')
+	for i, item := range items {
+		if i > 0 {
+			page = append(page, ',')
+		}
+		page = append(page, item...)
+	}
+	return append(page, ']'), nil
+}
+
+// encodeStatus returns the JSON of a post, which must not be modified, or nil if it is left out.
+func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, error) {
+	ids := appendPeople(make([]string, 0, 4), p)
+	key := p.ID + c.base
+	if slices.Contains(ids, c.who.User) { // one's own account and posts show more
+		key += " " + c.who.User
+	}
+	same := func(id string, cached person) bool {
+		return people[id] == cached || reflect.DeepEqual(people[id], cached)
+	}
+	if e, ok := c.f.encoded.Get(key); ok && slices.EqualFunc(ids, e.people, same) && (e.post.Load() == p || reflect.DeepEqual(e.post.Load(), p)) {
+		e.post.Store(p)
+		return e.json, nil
+	}
+	s := c.renderStatus(p, people)
+	if s == nil {
+		return nil, nil
+	}
+	b, err := social.JSON(s)
+	if err != nil {
+		return nil, fmt.Errorf("encode post %s: %w", p.ID, err)
+	}
+	e := &encodedStatus{json: slices.Clip(b)}
+	e.post.Store(p)
+	for _, id := range ids {
+		e.people = append(e.people, people[id])
+	}
+	c.f.encoded.Put(key, e, c.f.encoded.Drops(key))
+	return e.json, nil
+}
