@@ -137,7 +137,9 @@ func TestAFirstNodeRecordsNoProblemWhileItWaitsToStartItsCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer n.Close()
-		time.Sleep(time.Minute)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		n.Record(ctx)
 		r, reply := httptest.NewRequest(http.MethodGet, "/v1/cluster/events", nil), httptest.NewRecorder()
 		r.Header.Set("Authorization", "Bearer "+config.Secret{1}.OperatorToken())
 		n.Handler().ServeHTTP(reply, r)
