@@ -105,9 +105,9 @@ func TestWhatAShellWouldHaveTakenOffIsRefused(t *testing.T) {
 		file string
 		want string
 	}{
-		"a path in quotes": {map[string]string{"GRAPEVINE_DATA": `"/data"`}, "", `GRAPEVINE_DATA: "/data" has quotes`},
-		"a list in quotes": {map[string]string{"GRAPEVINE_DATA": "d", "GRAPEVINE_JOIN": `'a:1'`}, "", `GRAPEVINE_JOIN: 'a:1' has quotes`},
-		"an address, too":  {map[string]string{"GRAPEVINE_DATA": "d", "GRAPEVINE_HTTP": `":7400"`}, "", `GRAPEVINE_HTTP: ":7400" has quotes`},
+		"a path in quotes": {map[string]string{"GRAPEVINE_DATA": `"/data"`}, "", `GRAPEVINE_DATA: "/data" contains literal quotes`},
+		"a list in quotes": {map[string]string{"GRAPEVINE_DATA": "d", "GRAPEVINE_JOIN": `'a:1'`}, "", `GRAPEVINE_JOIN: 'a:1' contains literal quotes`},
+		"an address, too":  {map[string]string{"GRAPEVINE_DATA": "d", "GRAPEVINE_HTTP": `":7400"`}, "", `GRAPEVINE_HTTP: ":7400" contains literal quotes`},
 		"a home directory": {nil, "data: ~/grapevine\n", "gv.yaml:1: data: ~/grapevine starts with a ~"},
 		"that of a secret": {nil, "data: d\nsecret-file: ~ada/secret\n", "gv.yaml:2: secret-file: ~ada/secret starts with a ~"},
 	} {

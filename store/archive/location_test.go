@@ -27,11 +27,11 @@ func TestALocationThatIsNoneIsRefusedWithWhatWouldBeRight(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"":                                "a directory or s3://BUCKET/PREFIX",
-		"gs://ours":                       "gs:// is not known",
+		"gs://ours":                       "gs:// is not supported",
 		"s3://":                           "must be s3://BUCKET/PREFIX",
 		"s3:///a":                         "must be s3://BUCKET/PREFIX",
 		"s3://key:secret@ours/a":          "AWS_ACCESS_KEY_ID",
-		"s3://ours?acl=public":            "?acl is not known",
+		"s3://ours?acl=public":            "?acl is not supported",
 		"s3://ours?endpoint=example.org":  "the endpoint must be a URL",
 		"s3://ours?endpoint=http://k:s@x": "the endpoint must be a URL",
 	} {

@@ -24,8 +24,8 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} runs but does not serve"
-          do: "`grapevine status` says what it waits for, as GET /readyz does."
+          summary: "{{ $labels.instance }} is running but not ready"
+          do: "`grapevine status` says what it is waiting for, as GET /readyz does."
       - alert: GrapevineCopiesMissing
         expr: grapevine_partitions{state="under_replicated"} > 0
         for: 10m
@@ -38,21 +38,21 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} lacks {{ $value }} blocks of files"
+          summary: "{{ $labels.instance }} is missing {{ $value }} file blocks"
           do: "`grapevine status` names the nodes. Start those that are down, and free space where disks are full. If all nodes are up, restore the files from a backup."
       - alert: GrapevineHints
         expr: grapevine_partitions{state="hinted"} > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} keeps writes of {{ $value }} partitions for owners out of reach"
-          do: "`grapevine rtt --secret-file FILE` shows the links that are cut. Mend them; the writes are handed over by themselves. Beyond 256 MiB they are refused."
+          summary: "{{ $labels.instance }} holds hints for unreachable owners of {{ $value }} partitions"
+          do: "`grapevine rtt --secret-file FILE` shows the links that are cut. Fix them, and the hints are delivered automatically. Beyond 256 MiB of hints, writes are rejected."
       - alert: GrapevineStabilityStuck
         expr: grapevine_partitions{state="held_back"} > 0 and ignoring (state) delta(grapevine_replica_log_entries[15m]) > 10000
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The log of {{ $labels.instance }} grows because a member's word is missing"
+          summary: "The log of {{ $labels.instance }} is growing because a member has not confirmed its writes"
           do: "`grapevine status` names the member. Start it, or `grapevine forget NODE --secret-file FILE` if it will never return."
       - alert: GrapevineCatchingUp
         expr: grapevine_partitions{state="owned"} - ignoring (state) grapevine_partitions{state="caught_up"} > 0
@@ -60,7 +60,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has been behind the other owners of {{ $value }} partitions for 15 minutes"
-          do: "`grapevine rtt --secret-file FILE` shows its links to the owners, `grapevine doctor` its disk, its log what fails."
+          do: "`grapevine rtt --secret-file FILE` shows its links to the owners, and `grapevine doctor` checks its disk. Check its log for errors."
       - alert: GrapevineReplicationLag
         expr: grapevine_replica_unacknowledged_bytes > 33554432
         for: 2m
@@ -74,27 +74,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Timelines and counters lag by {{ $value }} changes on {{ $labels.instance }}"
-          do: "If `grapevine top` shows busy processors, add a node; else see the log for what fails."
+          do: "If `grapevine top` shows high CPU use, add a node; otherwise check the log for errors."
       - alert: GrapevineSearchLag
         expr: grapevine_search_lag_changes > 100000
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The search index of {{ $labels.instance }} lags by {{ $value }} changes"
-          do: "It catches up by itself unless the disk is too slow, which `grapevine doctor` tells, or the index cannot be written, which its log tells."
+          do: "It catches up automatically unless the disk is too slow (see `grapevine doctor`) or the index cannot be written (see its log)."
       - alert: GrapevineDiskNearlyFull
         expr: grapevine_engine_free_bytes < 2147483648
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left; below 256 MiB it takes no writes"
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left; below 256 MiB it rejects writes"
           do: "Enlarge the disk, or start the node with a smaller --weight; `grapevine ring plan --secret-file FILE` shows what would move."
       - alert: GrapevineReadOnly
         expr: grapevine_engine_read_only == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no writes: its disk is full"
-          do: "Enlarge the disk; the node goes on by itself, as `grapevine status` shows."
+          summary: "{{ $labels.instance }} is rejecting writes: its disk is full"
+          do: "Enlarge the disk; the node recovers automatically, as `grapevine status` shows."
       - alert: GrapevineDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(grapevine_engine_sync_seconds_bucket[5m]))) > 0.5
         for: 5m
@@ -106,8 +106,8 @@ groups:
         expr: increase(grapevine_replica_clock_ahead_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is sent writes of over a minute in its future"
-          do: "`grapevine doctor --secret-file FILE` names the clock that is wrong. Mend its time service."
+          summary: "{{ $labels.instance }} receives writes with timestamps over a minute in the future"
+          do: "`grapevine doctor --secret-file FILE` names the clock that is wrong. Fix its time synchronization."
       - alert: GrapevineErrors
         expr: |
           sum by (instance) (rate(grapevine_http_request_duration_seconds_count{class="5xx"}[5m]))
@@ -116,7 +116,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Over 1 % of the requests to {{ $labels.instance }} fail"
-          do: "`grapevine status` and `grapevine doctor` say what is wrong; the log tells the rest by request id."
+          do: "`grapevine status` and `grapevine doctor` say what is wrong; search the log by request ID for details."
       - alert: GrapevineSlow
         expr: |
           histogram_quantile(0.99, sum by (instance, le) (rate(grapevine_http_request_duration_seconds_bucket[5m]))) > 1
@@ -130,7 +130,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} turns {{ $value | humanize }} requests a second away"
+          summary: "{{ $labels.instance }} is shedding {{ $value | humanize }} requests per second"
           do: "If `grapevine top` shows all nodes busy, add one; if only this one, see why clients prefer it."
       - alert: GrapevineLittleHeadRoom
         expr: avg_over_time(grapevine_head_room_ratio[10m]) < 0.1
@@ -146,8 +146,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reaches next to no receiver of webhooks"
-          do: "See its way out: DNS, firewall, proxy. `grapevine doctor --secret-file FILE` tells whether it reaches its peers; what waits is tried again for 23 hours."
+          summary: "{{ $labels.instance }} cannot reach most webhook receivers"
+          do: "Check its outbound network: DNS, firewall, proxy. `grapevine doctor --secret-file FILE` shows whether it reaches its peers. Deliveries are retried for 23 hours."
       - alert: GrapevineJobsWait
         expr: max by (job) (grapevine_jobs_oldest_due_seconds) > 900
         for: 5m
@@ -160,20 +160,20 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} loses gossip ({{ $labels.where }}); what is lost is sent again, later"
-          do: "`grapevine top` shows its processor, `grapevine rtt --secret-file FILE` its links."
+          summary: "{{ $labels.instance }} is dropping gossip messages ({{ $labels.where }}); they are resent later"
+          do: "`grapevine top` shows its CPU use, and `grapevine rtt --secret-file FILE` its links."
       - alert: GrapevineCertificateEnds
         expr: grapevine_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          do: "`grapevine config print` tells its files. Replace them; the node takes them up while it runs."
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          do: "`grapevine config print` shows the file names. Replace the files; the node reloads them without a restart."
       - alert: GrapevineCertificateRefused
         expr: increase(grapevine_tls_reload_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} could not take up a new certificate and serves the old one"
-          do: "Its log says what is wrong with the files, which `grapevine config print` tells."
+          summary: "{{ $labels.instance }} could not load a new certificate and is serving the old one"
+          do: "Its log says what is wrong with the files; `grapevine config print` shows their names."
       - alert: GrapevineBackupOverdue
         expr: |
           time() - max by (job) (grapevine_backup_last_success_timestamp_seconds)
@@ -181,5 +181,5 @@ groups:
         for: 1h
         labels: {severity: critical}
         annotations:
-          summary: "The cluster has no backup of the last two intervals"
+          summary: "The cluster has no backup from the last two intervals"
           do: "`grapevine status` names the nodes that cannot write it; their logs say why. `grapevine backup FILE --secret-file FILE` makes one by hand."

@@ -140,8 +140,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "critical", instance: "a:7400"}
             exp_annotations:
-              summary: "a:7400 runs but does not serve"
-              do: "`grapevine status` says what it waits for, as GET /readyz does."
+              summary: "a:7400 is running but not ready"
+              do: "`grapevine status` says what it is waiting for, as GET /readyz does."
   - name: partitions that lack an owner may do so for the time of a restart
     interval: 30s
     input_series:
@@ -174,8 +174,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "critical", instance: "a:7400", state: "hinted"}
             exp_annotations:
-              summary: "a:7400 keeps writes of 3 partitions for owners out of reach"
-              do: "`grapevine rtt --secret-file FILE` shows the links that are cut. Mend them; the writes are handed over by themselves. Beyond 256 MiB they are refused."
+              summary: "a:7400 holds hints for unreachable owners of 3 partitions"
+              do: "`grapevine rtt --secret-file FILE` shows the links that are cut. Fix them, and the hints are delivered automatically. Beyond 256 MiB of hints, writes are rejected."
   - name: blocks that are missing while a node catches up are not lost
     interval: 1m
     input_series:
@@ -189,7 +189,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "critical", instance: "b:7400"}
             exp_annotations:
-              summary: "b:7400 lacks 3 blocks of files"
+              summary: "b:7400 is missing 3 file blocks"
               do: "`grapevine status` names the nodes. Start those that are down, and free space where disks are full. If all nodes are up, restore the files from a backup."
   - name: a log that grows for want of a word is stuck, one that is held back and stays or grows for its load is not
     interval: 30s
@@ -214,7 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400", state: "held_back"}
             exp_annotations:
-              summary: "The log of a:7400 grows because a member's word is missing"
+              summary: "The log of a:7400 is growing because a member has not confirmed its writes"
               do: "`grapevine status` names the member. Start it, or `grapevine forget NODE --secret-file FILE` if it will never return."
   - name: catching up is told when it does not end
     interval: 30s
@@ -236,7 +236,7 @@ tests:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
               summary: "a:7400 has been behind the other owners of 6 partitions for 15 minutes"
-              do: "`grapevine rtt --secret-file FILE` shows its links to the owners, `grapevine doctor` its disk, its log what fails."
+              do: "`grapevine rtt --secret-file FILE` shows its links to the owners, and `grapevine doctor` checks its disk. Check its log for errors."
   - name: owners that lag by over 32 MiB are told
     interval: 30s
     input_series:
@@ -270,7 +270,7 @@ tests:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
               summary: "Timelines and counters lag by 20000 changes on a:7400"
-              do: "If `grapevine top` shows busy processors, add a node; else see the log for what fails."
+              do: "If `grapevine top` shows high CPU use, add a node; otherwise check the log for errors."
   - name: an index that stays behind is told
     interval: 30s
     input_series:
@@ -287,7 +287,7 @@ tests:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
               summary: "The search index of a:7400 lags by 200000 changes"
-              do: "It catches up by itself unless the disk is too slow, which `grapevine doctor` tells, or the index cannot be written, which its log tells."
+              do: "It catches up automatically unless the disk is too slow (see `grapevine doctor`) or the index cannot be written (see its log)."
   - name: a disk is nearly full below 2 GiB
     interval: 30s
     input_series:
@@ -303,7 +303,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
-              summary: "The disk of a:7400 has 1GiB left; below 256 MiB it takes no writes"
+              summary: "The disk of a:7400 has 1GiB left; below 256 MiB it rejects writes"
               do: "Enlarge the disk, or start the node with a smaller --weight; `grapevine ring plan --secret-file FILE` shows what would move."
   - name: a node that takes no writes is told at once
     interval: 30s
@@ -320,8 +320,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "critical", instance: "a:7400"}
             exp_annotations:
-              summary: "a:7400 takes no writes: its disk is full"
-              do: "Enlarge the disk; the node goes on by itself, as `grapevine status` shows."
+              summary: "a:7400 is rejecting writes: its disk is full"
+              do: "Enlarge the disk; the node recovers automatically, as `grapevine status` shows."
   - name: a disk is slow when one in a hundred syncs is, and a few are not that
     interval: 30s
     input_series:
@@ -362,8 +362,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
-              summary: "a:7400 is sent writes of over a minute in its future"
-              do: "`grapevine doctor --secret-file FILE` names the clock that is wrong. Mend its time service."
+              summary: "a:7400 receives writes with timestamps over a minute in the future"
+              do: "`grapevine doctor --secret-file FILE` names the clock that is wrong. Fix its time synchronization."
       - alertname: GrapevineClockSkew
         eval_time: 15m
   - name: one in fifty that fails is told, what clients do wrong is not
@@ -388,7 +388,7 @@ tests:
           - exp_labels: {severity: "critical", instance: "a:7400"}
             exp_annotations:
               summary: "Over 1 % of the requests to a:7400 fail"
-              do: "`grapevine status` and `grapevine doctor` say what is wrong; the log tells the rest by request id."
+              do: "`grapevine status` and `grapevine doctor` say what is wrong; search the log by request ID for details."
   - name: requests are slow when one in a hundred takes over a second
     interval: 30s
     input_series:
@@ -431,7 +431,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
-              summary: "a:7400 turns 3 requests a second away"
+              summary: "a:7400 is shedding 3 requests per second"
               do: "If `grapevine top` shows all nodes busy, add one; if only this one, see why clients prefer it."
   - name: a node that has next to nothing left for long is told of, a peak is not
     interval: 30s
@@ -475,8 +475,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
-              summary: "a:7400 reaches next to no receiver of webhooks"
-              do: "See its way out: DNS, firewall, proxy. `grapevine doctor --secret-file FILE` tells whether it reaches its peers; what waits is tried again for 23 hours."
+              summary: "a:7400 cannot reach most webhook receivers"
+              do: "Check its outbound network: DNS, firewall, proxy. `grapevine doctor --secret-file FILE` shows whether it reaches its peers. Deliveries are retried for 23 hours."
   - name: a job that nobody takes is told
     interval: 1m
     input_series:
@@ -509,8 +509,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400", where: "outbound"}
             exp_annotations:
-              summary: "a:7400 loses gossip (outbound); what is lost is sent again, later"
-              do: "`grapevine top` shows its processor, `grapevine rtt --secret-file FILE` its links."
+              summary: "a:7400 is dropping gossip messages (outbound); they are resent later"
+              do: "`grapevine top` shows its CPU use, and `grapevine rtt --secret-file FILE` its links."
   - name: a certificate is told of a week before its end
     interval: 30s
     input_series:
@@ -524,8 +524,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
-              summary: "The certificate of a:7400 ends in 6d 0h 0m 0s"
-              do: "`grapevine config print` tells its files. Replace them; the node takes them up while it runs."
+              summary: "The certificate of a:7400 expires in 6d 0h 0m 0s"
+              do: "`grapevine config print` shows the file names. Replace the files; the node reloads them without a restart."
   - name: a certificate that cannot be taken up is told
     interval: 30s
     input_series:
@@ -541,8 +541,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "warning", instance: "a:7400"}
             exp_annotations:
-              summary: "a:7400 could not take up a new certificate and serves the old one"
-              do: "Its log says what is wrong with the files, which `grapevine config print` tells."
+              summary: "a:7400 could not load a new certificate and is serving the old one"
+              do: "Its log says what is wrong with the files; `grapevine config print` shows their names."
       - alertname: GrapevineCertificateRefused
         eval_time: 70m
   - name: a backup is overdue an hour after two intervals, if no node knows of one
@@ -562,5 +562,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "critical", job: "late"}
             exp_annotations:
-              summary: "The cluster has no backup of the last two intervals"
+              summary: "The cluster has no backup from the last two intervals"
               do: "`grapevine status` names the nodes that cannot write it; their logs say why. `grapevine backup FILE --secret-file FILE` makes one by hand."

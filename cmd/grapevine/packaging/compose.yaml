@@ -1,10 +1,10 @@
-# Three nodes on one machine, to look at. From this directory:
+# Three nodes on one machine, for evaluation. From this directory:
 #
 #   openssl rand -hex 32 > secret && chmod 644 secret
 #   docker compose up --build
 #   curl localhost:7400/readyz localhost:7410/readyz localhost:7420/readyz
 #
-# In earnest, each node has a machine, a disk and a secret file of its own that only its
+# In production, each node has a machine, a disk and a secret file of its own that only its
 # user can read.
 x-node: &node
   image: grapevine

@@ -4,16 +4,16 @@
 # Directory for the node's data. It is created if missing.
 #data: "DIR"
 
-# What people call this node. By default the name of the machine.
+# Name of this node. Defaults to the host name.
 #name: "NAME"
 
 # Address of the HTTP API. It is not encrypted unless --tls-cert is set: without that, keep it
 # on loopback or behind a TLS proxy.
 #http: "127.0.0.1:7400"
 
-# Second address of the API, for operators, such as 127.0.0.1:7403. What shows or changes the
-# cluster is then served only there: /v1/cluster, /metrics, /debug and that page of the
-# console. Set it if --http can be reached from outside. By default --http serves everything.
+# Separate API address for operators, such as 127.0.0.1:7403. Cluster operations are then
+# served only there: /v1/cluster, /metrics, /debug and the console's cluster page. Set it if
+# --http is publicly reachable. By default --http serves everything.
 #admin: "HOST:PORT"
 
 # Address for data between nodes, encrypted.
@@ -22,42 +22,41 @@
 # Address for failure detection between nodes, TCP and UDP, encrypted.
 #gossip: "0.0.0.0:7402"
 
-# Address of the object store, for clients of S3: they name it as their endpoint, with buckets
-# in the path, and sign with an access key of an account. It uses the certificate of
-# --tls-cert. By default it is off.
+# Address of the S3-compatible object store. Clients use it as their endpoint, with path-style
+# addressing and an account's access key. It uses the certificate from --tls-cert. Off by
+# default.
 #s3: "HOST:PORT"
 
-# Host name or address at which the other nodes reach this one. By default the address that it
-# listens on or, if that is 0.0.0.0, the machine's first private IPv4 address, else its first
-# public one.
+# Host name or address at which other nodes reach this one. Defaults to the listen address or,
+# if that is 0.0.0.0, the machine's first private IPv4 address, or else its first public one.
 #advertise: "HOST"
 
-# Gossip addresses of nodes of the cluster to join. Nodes that start at once with the same
-# list form a new cluster. Without it, a new node starts a new cluster.
+# Gossip addresses of existing nodes to join. Nodes that start together with the same list
+# form a new cluster. Without it, a new node starts a new cluster.
 #join: ["HOST:PORT"]
 
-# File with the cluster's secret, 64 hex digits. By default DIR/secret, which the first node
-# of a cluster creates.
+# File with the cluster secret, 64 hex digits. Defaults to DIR/secret, which the first node of
+# a cluster creates.
 #secret-file: "FILE"
 
-# Name of what fails together with this node, such as a rack or a site. Copies are spread over
-# zones. Restart the node to change it.
+# Failure domain of this node, such as a rack or a site. Copies are spread across zones.
+# Restart the node to change it.
 #zone: "NAME"
 
-# The node's share of the data: 100 is an ordinary node, 0 stores none. Restart the node to
+# The node's share of the data: 100 is the default, and 0 stores none. Restart the node to
 # change it.
 #weight: 100
 
-# Make this an edge node: it serves everything by asking the others, and keeps only caches. It
-# can be stopped at any time, and nobody waits for it. It needs --join.
+# Run as an edge node, which serves all requests but stores only caches. It can be stopped at
+# any time. Requires --join.
 #edge: false
 
-# Number of nodes that keep each piece of data. The first node sets it for the whole cluster,
-# for good.
+# Number of nodes that store each piece of data. The first node sets it for the whole cluster,
+# and it cannot be changed.
 #copies: 3
 
-# The data is split into 2^B partitions. The first node sets this for the whole cluster, for
-# good.
+# The data is split into 2^B partitions. The first node sets this for the whole cluster, and
+# it cannot be changed.
 #partition-bits: 8
 
 # Maximum number of concurrent requests; more are asked to retry later.
@@ -66,13 +65,12 @@
 # Maximum number of open live streams; more are sent to other nodes.
 #max-streams: 16384
 
-# Time for which a node that is told to stop keeps serving while /readyz and DNS report it as
-# not ready, so that clients can move to other nodes. Set it higher than the interval of your
-# load balancer's health checks. A node that is alone stops at once.
+# How long a stopping node keeps serving while /readyz and DNS report it as not ready, so that
+# clients can move to other nodes. Set it higher than your load balancer's health check
+# interval. A node without peers stops immediately.
 #drain-seconds: 2
 
-# Space on disk for copies of files that lie on other nodes, in MiB, so that what is read
-# often is served from near. 0 keeps none.
+# Disk space for caching files that are stored on other nodes, in MiB. 0 disables the cache.
 #file-cache: 1024
 
 # Maximum number of new accounts per minute from one client address; 0 means no limit. Set it
@@ -83,54 +81,54 @@
 # means no limit. Imports are not counted.
 #posts-per-minute: 6000
 
-# Greatest video or sound that is taken, in MiB. Pictures may have up to 40 MiB of it.
+# Maximum size of a video or audio upload, in MiB. Images are also limited to 40 MiB.
 #max-upload-mb: 100
 
-# Greatest picture that is taken, in million pixels. All pictures that are prepared at one
-# time share about 10 MB of memory for each million.
+# Maximum size of an image, in megapixels. Concurrent image processing shares about 10 MB of
+# memory per megapixel of this limit.
 #max-megapixels: 50
 
-# Allow webhooks to loopback and private network addresses, and previews of pages there. By
-# default only public addresses are allowed.
+# Allow webhooks, push messages and link previews to reach loopback and private network
+# addresses. By default only public addresses are allowed.
 #webhook-allow-private: false
 
-# Show what is behind links: when somebody reads a post with a link, the node asks that
-# website for the title and the description of the page. By default it asks no website.
+# Enable link previews: when someone reads a post with a link, the node fetches the page's
+# title and description. Off by default.
 #link-previews: false
 
-# Server for e-mail, such as codes for lost passwords: smtp://USER@HOST:587, which must offer
-# STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default e-mail is
-# written to the log, and whoever reads that can set passwords.
+# SMTP server for email such as password resets: smtp://USER@HOST:587, which must support
+# STARTTLS unless it is local and has no USER, or smtps://USER@HOST:465. By default email is
+# written to the log, so anyone who can read the log can reset passwords.
 #smtp: "URL"
 
 # File with the password of the user in --smtp.
 #smtp-password-file: "FILE"
 
-# Sender of e-mail, such as 'Our Town <hello@example.org>'.
+# Sender of email, such as 'Our Town <hello@example.org>'.
 #mail-from: "ADDRESS"
 
-# Directory with confirm.txt, reset.txt or moderated.txt, which replace the texts of e-mail.
-# Each is a Go template whose first line is the subject.
+# Directory with custom email templates: confirm.txt, reset.txt or moderated.txt. Each is a Go
+# template whose first line is the subject.
 #mail-templates: "DIR"
 
-# Where people open the console, such as https://social.example.org, for the links in e-mail.
-# By default e-mail has only codes.
+# Public URL of the cluster, such as https://social.example.org, used for links in email and
+# in the Mastodon API. Without it, emails contain only codes.
 #public-url: "URL"
 
-# Back up the cluster regularly, to this directory or to s3://BUCKET/PREFIX. Set it alike on
-# all nodes: one of them takes each backup. The bucket's keys are read from AWS_ACCESS_KEY_ID
-# and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For another store than Amazon's, add
-# ?endpoint=URL. By default there are no backups.
+# Back up the cluster on a schedule, to this directory or to s3://BUCKET/PREFIX. Use the same
+# value on all nodes; one of them takes each backup. Bucket credentials come from
+# AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. For providers other
+# than Amazon, add ?endpoint=URL. Off by default.
 #backup-to: "DIR"
 
-# Time between two backups, such as 24h or 30m. The first is taken at once.
+# Time between backups, such as 24h or 30m. The first is taken immediately.
 #backup-every: 24h
 
 # Number of backups to keep; 0 keeps all. Older ones are deleted after each new one. Other
 # files are left alone.
 #backup-keep: 7
 
-# Leave the content of files, such as pictures, out of these backups.
+# Exclude the contents of media and other files from scheduled backups.
 #backup-without-files: false
 
 # PEM file with the certificate of the API and its chain. The API is then served over HTTPS

@@ -121,7 +121,7 @@ func TestWhatIsNotWellIsFound(t *testing.T) {
 			s.Nodes[1].Health.Problems = []client.HealthProblem{{What: "disk is full", Do: "free some"}}
 		}, []string{"node-b: disk is full"}},
 		"a node is unwell and does not say why": {func(s *Reports) { s.Nodes[1].Health.Status = client.HealthFailing },
-			[]string{"node-b calls itself failing"}},
+			[]string{"node-b reports that it is failing"}},
 		"an owner is catching up": {func(s *Reports) { s.Nodes[0].Whole[1] = false },
 			[]string{"1 partition with fewer than 3 complete copies: 1"}},
 		"nobody has a partition": {func(s *Reports) {

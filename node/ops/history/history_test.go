@@ -169,7 +169,7 @@ func TestWhatHappensIsRememberedOnce(t *testing.T) {
 		want := []string{
 			"this node started", "web-b stopped answering", "web-c stopped answering",
 			"this node reaches only 1 of 3 nodes: it may be cut off itself",
-			"web-b answers again", "web-c answers again", "this node reaches most others again",
+			"web-b is answering again", "web-c is answering again", "this node reaches most others again",
 			"9 of 256 partitions are catching up", "over: 1 of 256 partitions are catching up",
 			"d joined", "web-b left the ring",
 		}
@@ -199,7 +199,7 @@ func TestEventsAreBoundedAndADamagedFileIsNoObstacle(t *testing.T) {
 				w.change(func() { w.members[1].Alive = !w.members[1].Alive })
 			}
 		})
-		if got := w.open(file).Events(); len(got) != 200 || got[199].What != "web-b answers again" {
+		if got := w.open(file).Events(); len(got) != 200 || got[199].What != "web-b is answering again" {
 			t.Errorf("%d events, the last %+v", len(got), got[len(got)-1])
 		}
 	})
