@@ -12,8 +12,8 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -120,7 +120,7 @@ func (u tootUser) awaits(want string, args ...string) {
 
 func (u tootUser) post(args ...string) (id string) {
 	u.t.Helper()
-	return regexp.MustCompile(`\w{26}`).FindString(u.run(append([]string{"post"}, args...)...))
+	return path.Base(strings.TrimSpace(u.run(append([]string{"post"}, args...)...))) // it ends with the URL
 }
 
 func TestTootWorksWhileANodeDies(t *testing.T) {
@@ -135,8 +135,8 @@ func TestTootWorksWhileANodeDies(t *testing.T) {
 		return u
 	}
 	ada, bob := logIn("ada"), logIn("bob")
-	first := ada.post("one <b>&</b> #grapes", "--language", "en")
-	ada.shows("one <b>&</b> #grapes", "timeline", "--once")
+	first := ada.post("one &lt; #grapes", "--language", "en")
+	ada.shows("one &lt; #grapes", "timeline", "--once")
 	ada.shows("@"+ada.name, "whoami")
 	ada.shows("Grapevine", "instance", "--disable-https")
 	bob.awaits("@"+ada.name, "search", ada.name)

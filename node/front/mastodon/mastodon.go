@@ -147,7 +147,7 @@ var prefixes = []string{"/api/", "/oauth/", "/nodeinfo/", "/.well-known/", "/ava
 // Before returns a handler that serves the paths of this front, and passes all others to next.
 func (f *Front) Before(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(r.URL.Path, p) }) {
+		if r.URL.Path == healthPath || slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(r.URL.Path, p) }) {
 			f.mounted.ServeHTTP(w, routable(r))
 			return
 		}

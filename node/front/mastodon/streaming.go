@@ -25,11 +25,7 @@ const (
 )
 
 func (f *Front) streamingRoutes() {
-	f.handle("GET "+streamingPath+"/health", anyone, "", func(c *call) (any, error) {
-		c.Header().Set("Content-Type", "text/plain")
-		_, err := c.Write([]byte("OK"))
-		return nil, err
-	})
+	f.handle("GET "+streamingPath+"/health", anyone, "", healthy)
 	for _, path := range []string{streamingPath, streamingPath + "/{stream...}"} {
 		rt := f.handle("GET "+path, visitor, "", f.stream) // services/live checks the scopes
 		rt.policy.Stream, rt.policy.Compress, rt.token = true, false, streamingToken

@@ -15,7 +15,17 @@ const (
 	defaultHeader = "/headers/original/missing.png"
 )
 
+const healthPath = "/health"
+
+// healthy says that the process is running.
+func healthy(c *call) (any, error) {
+	c.Header().Set("Content-Type", "text/plain")
+	_, err := c.Write([]byte("OK"))
+	return nil, err
+}
+
 func (f *Front) webRoutes() {
+	f.handle("GET "+healthPath, anyone, "", healthy).policy.Exempt = true
 	f.handle("GET "+defaultAvatar, anyone, "", picture(400, 400, silhouette))
 	f.handle("GET "+defaultHeader, anyone, "", picture(600, 200, func(int, int) bool { return false }))
 }
