@@ -86,7 +86,7 @@ func (c command) up() {
 		}
 	})
 	deadline := time.After(time.Minute)
-	for !strings.Contains(out.String(), "Ctrl-C ends it.") {
+	for !strings.Contains(out.String(), "Press Ctrl-C to stop.") {
 		select {
 		case <-out.new:
 		case err := <-exited:

@@ -131,8 +131,8 @@ func aCutOffNodeSuspectsItself(h hosts) error {
 	}
 	h.cutOff()
 	return errors.Join(
-		h.until(1, 1, "Not well: 1 problem", "node web-3 ("+h.Host(3)+":7402) is down or cut off"),
-		h.until(3, 1, "Not well: 1 problem", "web-3 ("+h.Host(3)+":7402), reaches only 1 of 3 nodes"),
+		h.until(1, 1, "Unhealthy: 1 problem", "node web-3 ("+h.Host(3)+":7402) is down or cut off"),
+		h.until(3, 1, "Unhealthy: 1 problem", "web-3 ("+h.Host(3)+":7402), reaches only 1 of 3 nodes"),
 	)
 }
 

@@ -176,7 +176,7 @@ func TestDoctorFindsWhatWearsOnACluster(t *testing.T) {
 		}, "settings", "--tls-cert is set on node-a and not on node-b"},
 		"consequences are late": {func(x *examination) {
 			x.loads[0].said.UptimeSeconds, x.loads[0].said.Waiting.Fanout = 9999, 20_000
-		}, "backlogs", "node node-a: 20000 changes wait"},
+		}, "backlogs", "node node-a: 20000 changes are waiting"},
 		"confirmations do not come": {func(x *examination) {
 			x.overview.Nodes[0].Health.Stability = client.Stability{LogEntries: 2_000_000, WaitsFor: []client.WaitsFor{{Node: "node-b", Alive: true}}}
 		}, "stability", "node node-a keeps 2000000 log entries"},
