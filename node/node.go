@@ -157,7 +157,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	// The pages that texts keeps are made from the caches before it.
 	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
-	n.parts.add("the closing of polls", n.onceServing(func(ctx context.Context) {
+	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
 		texts.ClosePolls(ctx, n.store, func(slot store.Slot) bool { return n.store.Leads(n.store.Ring().PartitionOf(slot)) })
 	}))
 	if err := n.startFanout(metrics); err != nil {

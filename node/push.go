@@ -19,7 +19,7 @@ func (n *Node) startPush(broker *jobs.Broker, accounts *users.Service, inbox *no
 	permitted, sender := n.permitted(), n.deps.Webhooks
 	if sender == nil {
 		poster := outbound.NewPoster(permitted)
-		n.parts.add("the connections to push services", poster.Close)
+		n.parts.add("push service connections", poster.Close)
 		sender = poster
 	}
 	service, err := push.New(push.Config{

@@ -52,7 +52,7 @@ func TestALostPasswordIsSetWithACodeFromTheConfirmedAddress(t *testing.T) {
 		for range 10 {
 			ask(client.LostPassword{Username: "nobody"})
 		}
-		w.refused(429, "e-mail")(w.as(visitor, 2).AskForReset(ctx, client.LostPassword{Username: "nobody"}))
+		w.refused(429, "emails")(w.as(visitor, 2).AskForReset(ctx, client.LostPassword{Username: "nobody"}))
 
 		code = sure(w.as("mia", 0).GiveResetCode(ctx, "@ada", false)).Code
 		w.nodes[1].ahead.Store(int64(25 * time.Hour))

@@ -34,7 +34,7 @@ func (a *api) communityRoutes() {
 	a.stream(keeper, a.setCommunityPicture, huma.Operation{
 		OperationID: "set-community-picture", Method: http.MethodPut, Path: communityPicturePath, Tags: tags, Errors: refused,
 		Summary:     "Upload the community's picture, as an admin",
-		Description: "Send the bytes of a picture, or a form with the part `file`.",
+		Description: "Send the raw image, or a multipart form with a `file` part.",
 		RequestBody: &huma.RequestBody{Required: true, Description: "The image.", Content: map[string]*huma.MediaType{
 			"application/octet-stream": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}},
 		}},

@@ -35,7 +35,7 @@ func (a *api) filterRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "create-content-filter", Method: http.MethodPost, Path: "/v1/filters", Tags: tags,
 		Summary: "Create a filter that hides or covers posts", DefaultStatus: http.StatusCreated,
-		Description: "An account can have 200 filters with 1,000 keywords and posts in all; 409 beyond that. A post lists the filters that match it in `filtered`.",
+		Description: "An account can have 200 filters with 1,000 keywords and posts in total (409). A post lists the filters that match it in `filtered`.",
 	}, func(ctx context.Context, in *struct {
 		Repeatable
 		Body social.NewContentFilter

@@ -76,13 +76,13 @@ func (a *api) notificationRoutes() {
 func (a *api) markerRoutes(tags []string) {
 	register(a, account, huma.Operation{
 		OperationID: "get-markers", Method: http.MethodGet, Path: "/v1/markers", Tags: tags,
-		Summary: "Get how far you have read your home timeline and your notifications",
+		Summary: "Get your read markers for home and notifications",
 	}, func(ctx context.Context, _ *struct{}) (*bodyReply[social.Markers], error) {
 		return with(a.Notifications.Markers(ctx, viewer(ctx)))
 	})
 	register(a, account, huma.Operation{
 		OperationID: "set-marker", Method: http.MethodPut, Path: "/v1/markers/{timeline}", Tags: tags,
-		Summary:     "Save how far you have read, for all your devices",
+		Summary:     "Set a read marker, for all your devices",
 		Description: "Setting the marker of `notifications` is the same as `POST /v1/notifications/read`, so it never moves back.",
 	}, func(ctx context.Context, in *struct {
 		Timeline string `path:"timeline" enum:"home,notifications"`

@@ -174,7 +174,7 @@ func (a *api) collectionRoutes() {
 // SavedInput is the input of the lists of likes and bookmarks.
 type SavedInput struct {
 	Paging
-	Sort string `query:"sort" enum:"posted,saved" default:"posted" doc:"posted: the newest post first. saved: what you liked or bookmarked last comes first. A cursor works only with the order that gave it."`
+	Sort string `query:"sort" enum:"posted,saved" default:"posted" doc:"posted: newest post first. saved: most recently liked or bookmarked first. A cursor works only with the order that returned it."`
 }
 
 // saved returns the handler of a list of likes or bookmarks. byPost lists them by the time of the post.
@@ -191,7 +191,7 @@ func (a *api) postingDefaultsRoutes() {
 	const path = "/v1/users/{user}/posting-defaults"
 	register(a, account, huma.Operation{
 		OperationID: "get-posting-defaults", Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Errors: []int{http.StatusForbidden},
-		Summary:     "Get the visibility, language and sensitivity with which your apps start a new post",
+		Summary:     "Get your default visibility, language and sensitivity for new posts",
 		Description: "Apps fill them in. POST /v1/posts itself does not apply them.",
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.PostingDefaults], error) {
 		return with(a.Users.PostingDefaults(ctx, viewer(ctx), in.User))

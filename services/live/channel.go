@@ -95,7 +95,7 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 			return c, social.InvalidField("channels", "%.80q: a channel name must be 1 to %d characters from a-z, 0-9, period, - and _", name, social.MaxChannel)
 		}
 	default:
-		return c, social.InvalidField("channels", "there is no channel %.80q: name home, notifications, direct, public, list:ID, tag:NAME or channel:NAME", name)
+		return c, social.InvalidField("channels", "there is no channel %.80q; use home, notifications, direct, public, list:ID, tag:NAME or channel:NAME", name)
 	}
 	if needsAccount && who.Anonymous() {
 		return c, &social.Error{Kind: social.Unauthenticated, Field: "Authorization", Detail: "log in to stream " + c.name + "; public and tag:NAME need no token"}

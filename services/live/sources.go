@@ -60,7 +60,7 @@ func (st *Stream) refresh(ctx context.Context) {
 	st.refreshed = st.s.cfg.Now()
 	wanted, err := st.wantedSources(ctx)
 	if err != nil {
-		st.s.cfg.Logger.Debug("a stream cannot read its hashtags and lists; it will try again", "error", err)
+		st.s.cfg.Logger.Debug("a stream could not read its hashtags and lists; will retry", "error", err)
 		return
 	}
 	tails := map[source]*tail{}

@@ -12,7 +12,7 @@ import (
 
 // Markers returns how far who has read the home timeline and the notifications.
 func (s *Service) Markers(ctx context.Context, who social.Identity) (m social.Markers, _ error) {
-	if err := loggedIn(who, "see how far you have read"); err != nil {
+	if err := loggedIn(who, "see your read markers"); err != nil {
 		return m, err
 	}
 	home, err := s.rows.GetMany(ctx, []store.Key{schema.HomeMarker(who.User)})

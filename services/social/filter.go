@@ -56,14 +56,14 @@ type ContentFilter struct {
 
 // FilterKeyword is a word or phrase that a ContentFilter looks for.
 type FilterKeyword struct {
-	ID        string `json:"id,omitempty" maxLength:"64" doc:"Leave it out for a new keyword."`
+	ID        string `json:"id,omitempty" maxLength:"64" doc:"Omit it for a new keyword."`
 	Keyword   string `json:"keyword" minLength:"1" maxLength:"100"`
 	WholeWord bool   `json:"whole_word" required:"false" doc:"If false, it also matches inside longer words."`
 }
 
 // FilteredPost is a single post that a ContentFilter matches.
 type FilteredPost struct {
-	ID   string `json:"id,omitempty" maxLength:"64" doc:"Leave it out for a new entry."`
+	ID   string `json:"id,omitempty" maxLength:"64" doc:"Omit it for a new entry."`
 	Post string `json:"post" minLength:"1" maxLength:"64" doc:"The ID of the post."`
 }
 
@@ -78,7 +78,7 @@ type FilterMatch struct {
 type NewContentFilter struct {
 	Title     string          `json:"title" minLength:"1" maxLength:"100"`
 	Contexts  []FilterContext `json:"contexts" minItems:"1" nullable:"false" enum:"home,notifications,public,thread,account" doc:"Where the filter applies. home includes lists, public includes hashtags and search, thread includes conversations, and account is a profile."`
-	Action    FilterAction    `json:"action,omitempty" enum:"hide,warn,blur" doc:"hide leaves the post out. With warn, the default, clients cover the post, and with blur its media."`
+	Action    FilterAction    `json:"action,omitempty" enum:"hide,warn,blur" doc:"hide removes the post from the results. With warn, the default, clients show a warning in place of the post; with blur, they blur its media."`
 	ExpiresIn int             `json:"expires_in,omitempty" minimum:"0" doc:"Seconds until the filter expires. By default it never does."`
 	Keywords  []FilterKeyword `json:"keywords,omitempty" nullable:"false"`
 	Posts     []FilteredPost  `json:"posts,omitempty" nullable:"false"`

@@ -143,7 +143,7 @@ const (
 // Marker says how far an account has read a timeline, on any of its devices.
 type Marker struct {
 	LastReadID string    `json:"last_read_id"`
-	Version    int       `json:"version" doc:"Grows each time the marker is set."`
+	Version    int       `json:"version" doc:"Increases each time the marker is set."`
 	UpdatedAt  time.Time `json:"updated_at"`
 }
 

@@ -134,7 +134,7 @@ func meaning(scope string) string {
 		"read:statuses":  "Read posts and timelines, including direct messages",
 		"write:accounts": "Change your profile",
 		"write:statuses": "Write, edit and delete your posts",
-		"write:media":    "Upload pictures, videos and sounds",
+		"write:media":    "Upload images, video and audio",
 		"write:reports":  "Report posts and accounts",
 	}[scope]; ok {
 		return whole

@@ -95,11 +95,11 @@ func New(cfg Config) (*Front, error) {
 	cfg.PublicURL = strings.TrimSuffix(cfg.PublicURL, "/")
 	counts, err := newCountCache()
 	if err != nil {
-		return nil, fmt.Errorf("mastodon: make the cache of counts: %w", err)
+		return nil, fmt.Errorf("mastodon: create the count cache: %w", err)
 	}
 	encoded, err := newStatusCache()
 	if err != nil {
-		return nil, fmt.Errorf("mastodon: make the cache of statuses: %w", err)
+		return nil, fmt.Errorf("mastodon: create the status cache: %w", err)
 	}
 	f := &Front{Config: cfg, mux: http.NewServeMux(), counts: counts, encoded: encoded}
 	f.routes()

@@ -96,7 +96,7 @@ func parseMultipart(into params, form *multipart.Reader, take func(*multipart.Pa
 		if take != nil {
 			taken, err := take(part)
 			if errors.Is(err, io.ErrUnexpectedEOF) {
-				return malformed("the form ends within a file; send all of it, with its last boundary")
+				return malformed("the file is truncated; send the whole form, including its final boundary")
 			} else if err != nil {
 				return err
 			} else if taken {

@@ -59,7 +59,7 @@ func (f *Front) createStatus(c *call) (any, error) {
 	case at != nil:
 		return c.scheduledStatus(*job)
 	case job != nil: // only an error makes an app tell its user that there is no post yet
-		return nil, social.Errorf(social.Conflict, "your post was received and waits for a moderator's approval; do not send it again")
+		return nil, social.Errorf(social.Conflict, "your post was received and is awaiting a moderator's approval; do not send it again")
 	case p.Quote != "":
 		return c.statusByID(p.ID) // with the quoted post
 	}

@@ -45,7 +45,7 @@ func (in *reportInput) reason() (string, error) {
 	}
 	switch {
 	case in.AccountID == "":
-		return "", social.InvalidField("account_id", "is missing: say whom you report")
+		return "", social.InvalidField("account_id", "is required: specify the account to report")
 	case !slices.Contains([]string{"spam", "legal", "violation", "other"}, in.Category):
 		return "", social.InvalidField("category", "must be spam, legal, violation or other")
 	case len(in.StatusIDs) > maxReported:

@@ -36,7 +36,7 @@ func (c *call) readFiles(takers map[string]func(io.Reader) error) error {
 				return false, nil
 			}
 			if taken[name] {
-				return true, social.InvalidField(name, "is there twice; upload one file at a time")
+				return true, social.InvalidField(name, "appears twice; upload one file at a time")
 			}
 			taken[name] = true
 			file := bufio.NewReader(part)
