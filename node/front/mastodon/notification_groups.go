@@ -134,7 +134,7 @@ func (c *call) notificationGroups(items []inboxItem) (all groupedNotifications, 
 			if a == nil {
 				continue
 			}
-			if g.AccountIDs = append(g.AccountIDs, a.ID); !slices.Contains(all.Accounts, a) {
+			if g.AccountIDs = append(g.AccountIDs, a.ID); !slices.ContainsFunc(all.Accounts, func(o *account) bool { return o.ID == a.ID }) {
 				all.Accounts = append(all.Accounts, a)
 			}
 		}
