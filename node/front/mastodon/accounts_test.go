@@ -38,6 +38,7 @@ func TestAProfileIsChanged(t *testing.T) {
 	}
 	visitor(t).await(accounts+"lookup?acct=@"+ada.name+"@127.0.0.1", "display_name", "Ada").has("statuses_count", 0)
 	visitor(t).try("GET", accounts+"lookup?acct="+ada.name+"@elsewhere.example", nil).is(404)
+	visitor(t).get("/.well-known/webfinger?resource=acct:"+ada.name+"@127.0.0.1").has("links.#", 1)
 	visitor(t).get("/api/v1/accounts?id[]=1&id[]="+ada.id).has("*.id", ada.id)
 }
 

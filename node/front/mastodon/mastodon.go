@@ -139,6 +139,7 @@ func (f *Front) routes() {
 	f.tagRoutes()
 	f.streamingRoutes()
 	f.webRoutes()
+	f.webFingerRoutes()
 }
 
 // prefixes begin the paths of this front.

@@ -41,7 +41,7 @@ func (c *call) readFiles(takers map[string]func(io.Reader) error) error {
 			taken[name] = true
 			file := bufio.NewReader(part)
 			if _, err := file.Peek(1); err != nil {
-				return true, nil //nolint:nilerr // it is empty, or reading the next part fails too
+				return true, nil // it is empty, or reading the next part fails too
 			}
 			return true, take(file)
 		})

@@ -59,7 +59,7 @@ var visibilityRules = []visibilityRule{
 	{theAuthor, "GET", "accounts/relationships, accounts/familiar_followers", "id[]=ID"},
 	{theAuthor, "POST", "accounts/{id}/follow, accounts/{id}/unfollow, accounts/{id}/block, accounts/{id}/unblock, accounts/{id}/mute, accounts/{id}/unmute", ""},
 	{theAuthor, "POST", "accounts/{id}/remove_from_followers, follow_requests/{id}/authorize, follow_requests/{id}/reject", ""},
-	{theTag, "GET", "timelines/tag/{tag}, tags/{id}, /api/v2/search, accounts/search, accounts/lookup", "q=ID&acct=ID"},
+	{theTag, "GET", "timelines/tag/{tag}, tags/{id}, /.well-known/webfinger, /api/v2/search, accounts/search, accounts/lookup", "q=ID&acct=ID&resource=ID"},
 	{theTag, "POST", "tags/{id}/follow, tags/{id}/unfollow", ""},
 
 	{nothing, "GET", "timelines/home, timelines/public, favourites, bookmarks, scheduled_statuses, lists, blocks, mutes, follow_requests, followed_tags", ""},
