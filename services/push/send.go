@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -63,9 +62,9 @@ func (s *Service) Send(ctx context.Context, owner social.Identity, job social.Le
 	switch status, err := s.post(ctx, sub.PushSubscription, m); {
 	case err != nil:
 		return nil, fmt.Errorf("send a push message: %w", err)
-	case status == http.StatusNotFound || status == http.StatusGone:
+	case status == 404 || status == 410: // the subscription has ended
 		return result{Status: status}, s.write(ctx, removal)
-	case status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= http.StatusInternalServerError:
+	case status == 408 || status == 429 || status >= 500: // it may work later
 		return nil, fmt.Errorf("send a push message: the push service answered %d", status)
 	default:
 		return result{Status: status}, nil
