@@ -65,7 +65,7 @@ var visibilityRules = []visibilityRule{
 	{nothing, "GET", "timelines/home, timelines/public, favourites, bookmarks, scheduled_statuses, lists, blocks, mutes, follow_requests, followed_tags", ""},
 	{nothing, "GET", "accounts/verify_credentials, preferences, directory, trends, trends/tags, suggestions, /api/v2/suggestions, apps/verify_credentials", ""},
 	{nothing, "GET", "instance, /api/v2/instance, instance/rules, instance/extended_description, instance/activity, streaming/health, /oauth/userinfo", ""},
-	{nothing, "GET", "/.well-known/nodeinfo, /.well-known/oauth-authorization-server, /nodeinfo/2.0, /nodeinfo/2.0.json, /nodeinfo/2.1, /nodeinfo/2.1.json", ""},
+	{nothing, "GET", "/.well-known/host-meta, /.well-known/nodeinfo, /.well-known/oauth-authorization-server, /nodeinfo/2.0, /nodeinfo/2.0.json, /nodeinfo/2.1, /nodeinfo/2.1.json", ""},
 	{nothing, "GET", "/health, /avatars/original/missing.png, /headers/original/missing.png", ""},
 	{nothing, "POST", "accounts, lists, media, /api/v2/media, /oauth/userinfo", ""},
 	{nothing, "GET", "notifications, notifications/unread_count, notifications/requests, notifications/requests/merged, conversations, markers, push/subscription", ""},
