@@ -86,7 +86,7 @@ var boundaries = []boundary{
 		"one package knows DNS; the others know addresses of nodes"},
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
-	{"modernc.org/...", []string{"node/export/sqlreplica"}, false,
+	{"modernc.org/...", []string{"node/export/sqlreplica", "testnet/internal/peers"}, false,
 		"one package writes to databases of others; a cluster itself needs none"},
 	{"github.com/danielgtaylor/huma/...", []string{"node/httpapi"}, false,
 		"services do not know that they are served over HTTP"},
