@@ -115,7 +115,7 @@ func (s *Store) fillLocal(reads []store.Read) ([]rowcache.Result, error) {
 
 // fillFrom reads rows from a source, and caches those of the partitions that it feeds.
 func (s *Store) fillFrom(ctx context.Context, from *source, l lookup, reads []store.Read) ([]rowcache.Result, error) {
-	if len(reads) > maxRead {
+	if len(reads) > maxRead || slices.ContainsFunc(reads, func(r store.Read) bool { return r.Kind == store.ReadRange && r.Limit > maxRead }) {
 		return nil, errTooMuch
 	}
 	request := fillRequest{ID: l.ID, Needs: l.Needs, Feed: from.feed.Load(), From: from.next.Load(), Reads: make([]fillRead, len(reads))}

@@ -14,7 +14,16 @@ import (
 
 // GetMany implements store.Rows.
 func (s *Store) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	return s.gets().run(ctx, ks)
+	if !slices.ContainsFunc(ks, tooLong) {
+		return s.gets().run(ctx, ks)
+	}
+	rows, err := s.gets().run(ctx, slices.DeleteFunc(slices.Clone(ks), tooLong))
+	for i, k := range ks {
+		if tooLong(k) && err == nil {
+			rows = slices.Insert(rows, i, crdt.Row{})
+		}
+	}
+	return rows, err
 }
 
 // CountMany implements store.Rows.

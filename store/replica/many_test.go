@@ -2,6 +2,8 @@ package replica_test
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -104,6 +106,40 @@ func TestABatchMayBeLargerThanAMessage(t *testing.T) {
 		written := c.fill(64, strings.Repeat("v", 200<<10))
 		c.settle()
 		c.readAll(c.t.Context(), id(0), written)
+	})
+}
+
+func TestANodeWithoutACopyReadsAllThatAnOwnerCan(t *testing.T) {
+	t.Parallel()
+	simulate(t, 4, lan, func(c *cluster) {
+		ctx := c.t.Context()
+		away, owners, _ := c.away()
+		slot, ks, many := int(away.Slot), []store.Key{key(int(away.Slot), strings.Repeat("k", store.MaxSort+1))}, store.Write{}
+		for i := range 7 { // more than a message holds
+			ks = append(ks, key(slot, fmt.Sprint("large", i)))
+			c.write(ctx, owners[0], put(ks[i+1], strings.Repeat("v", 200<<10)))
+		}
+		for i := range 5000 { // more than one request may ask for
+			if many.Mutations = append(many.Mutations, put(key(slot, fmt.Sprint("small", i)), "").Mutations...); i%1000 == 999 {
+				c.write(ctx, owners[0], many)
+				many = store.Write{}
+			}
+		}
+		c.settle()
+		for _, ctx := range []context.Context{ctx, store.WithRequest(ctx, &store.Request{Brief: true})} {
+			if _, err := c.on(id(0)).Get(ctx, ks[0]); !errors.Is(err, store.ErrNotFound) {
+				t.Errorf("a key that is too long: %v", err)
+			}
+			if rows, err := c.on(id(0)).GetMany(ctx, ks); err != nil || len(rows) != 8 || rows[0].Exists() || !rows[7].Exists() {
+				t.Errorf("%d rows, %v", len(rows), err)
+			}
+			for limit, want := range map[int]int{6: 6, 4500: 4500, store.Slots: 5007} {
+				found, err := c.on(id(0)).Scan(ctx, store.Range{Slot: away.Slot, Family: away.Family, Limit: limit})
+				if err != nil || len(slices.CompactFunc(found, func(a, b store.Entry) bool { return a.Key == b.Key })) != want {
+					t.Errorf("a scan of up to %d rows: %d, %v", limit, len(found), err)
+				}
+			}
+		}
 	})
 }
 

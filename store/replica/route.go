@@ -10,6 +10,9 @@ import (
 
 // Get implements store.Rows.
 func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
+	if tooLong(k) {
+		return crdt.Row{}, store.ErrNotFound
+	}
 	rows, err := s.gets().one(ctx, k)
 	if err != nil {
 		return crdt.Row{}, err
@@ -19,6 +22,10 @@ func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	}
 	return rows[0], nil
 }
+
+// tooLong reports whether no row can have a key. Clients may name such keys, but a peer would take
+// them for a malformed message.
+func tooLong(k store.Key) bool { return len(k.Sort) > store.MaxSort }
 
 // plainly reports whether a read is this node's own, of a partition that it serves. Such reads
 // are most, and tell the Router nothing. Whether it still serves must be checked afterwards.

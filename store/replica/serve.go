@@ -29,6 +29,7 @@ type readRequest struct {
 	Seen      []byte            `cbor:"9,keyasint,omitempty"` // a vector: return only the rows in Range that are not in it (see News)
 	ID        string            `cbor:"10,keyasint,omitempty"`
 	Counted   []store.Range     `cbor:"11,keyasint,omitempty"` // return the number of rows in each
+	Partial   bool              `cbor:"12,keyasint,omitempty"` // the sender understands readReply.More
 }
 
 type partitionDemand struct {
@@ -43,6 +44,19 @@ type readReply struct {
 	Count  int      `cbor:"2,keyasint,omitempty"`
 	Now    []byte   `cbor:"3,keyasint,omitempty"` // the vector of the answering node when it compared Seen
 	Counts []int    `cbor:"4,keyasint,omitempty"` // of Counted
+	More   bool     `cbor:"5,keyasint,omitempty"` // Rows ends early, because the rest does not fit into the message
+}
+
+// truncate drops the rows that do not fit into a message.
+func (r *readReply) truncate() {
+	const overhead = 5 // bytes of CBOR for each row
+	size := 0
+	for i, row := range r.Rows {
+		if size += len(row) + overhead; size > maxFound && i > 0 {
+			r.Rows, r.More = r.Rows[:i], true
+			return
+		}
+	}
 }
 
 // maxRead bounds the rows in one request to another node.
@@ -53,6 +67,9 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 		return readReply{}, errMalformed
 	}
 	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	if request.Partial {
+		defer reply.truncate()
+	}
 	switch {
 	case request.Range != nil:
 		r := *request.Range
@@ -206,27 +223,30 @@ func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, r
 	return err
 }
 
+// getRemote reads keys on another node, in as many requests as their rows need.
 func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, ks []store.Key) ([]crdt.Row, error) {
-	request := readRequest{Partition: p, Demand: d}
-	for _, k := range ks {
-		request.Keys = append(request.Keys, appendKey(nil, k))
-	}
-	var reply readReply
-	if err := s.ask(ctx, node, request, &reply); err != nil {
-		return nil, err
-	}
-	if len(reply.Rows) != len(ks) {
-		return nil, errMalformed
-	}
-	untracked(ctx, s, groupOfKey, ks...)
-	rows := make([]crdt.Row, len(ks))
-	for i, b := range reply.Rows {
-		row, _, err := crdt.ConsumeRow(b)
-		if err != nil {
+	rows := make([]crdt.Row, 0, len(ks))
+	for len(rows) < len(ks) {
+		request := readRequest{Partition: p, Demand: d, Partial: true}
+		for _, k := range ks[len(rows):min(len(ks), len(rows)+maxRead)] {
+			request.Keys = append(request.Keys, appendKey(nil, k))
+		}
+		var reply readReply
+		if err := s.ask(ctx, node, request, &reply); err != nil {
 			return nil, err
 		}
-		rows[i] = row
+		if n := len(reply.Rows); n == 0 || n > len(request.Keys) || n < len(request.Keys) && !reply.More {
+			return nil, errMalformed
+		}
+		for _, b := range reply.Rows {
+			row, _, err := crdt.ConsumeRow(b)
+			if err != nil {
+				return nil, err
+			}
+			rows = append(rows, row)
+		}
 	}
+	untracked(ctx, s, groupOfKey, ks...)
 	return rows, nil
 }
 
@@ -251,13 +271,23 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 	return counts, nil
 }
 
-func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, r store.Range) ([]store.Entry, error) {
-	var reply readReply
-	if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Range: &r}, &reply); err != nil {
-		return nil, err
+// scanRemote scans a range on another node, in as many requests as its rows need.
+func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, r store.Range) (all []store.Entry, _ error) {
+	defer untracked(ctx, s, groupOfRange, r)
+	for part := r; ; part.After = all[len(all)-1].Key.Sort {
+		part.Limit = min(r.Limit-len(all), maxRead)
+		var reply readReply
+		if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Range: &part, Partial: true}, &reply); err != nil {
+			return nil, err
+		}
+		found, err := reply.entries()
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, found...); len(found) == 0 || len(all) >= r.Limit || len(found) < part.Limit && !reply.More {
+			return all, nil
+		}
 	}
-	untracked(ctx, s, groupOfRange, r)
-	return reply.entries()
 }
 
 func (s *Store) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRange) ([]store.Entry, error) {
