@@ -387,6 +387,7 @@ func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.C
 	if err != nil {
 		t.Fatal(err)
 	}
+	h.(*api).setUp()
 	return h.(*api), w
 }
 

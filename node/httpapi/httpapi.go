@@ -84,6 +84,7 @@ type api struct {
 
 	mux       *http.ServeMux
 	huma      huma.API
+	setUp     func()                 // registers the routes at the first request: that takes longer than the rest of a node's start
 	openapi   func() ([]byte, error) // generated on first use
 	profiling sync.Mutex             // held while a profile is recorded
 	seals     seals
@@ -99,7 +100,7 @@ func New(c Config) (http.Handler, error) {
 	}
 	exactNames()
 	a.huma = humago.New(a.mux, a.humaConfig())
-	a.routes()
+	a.setUp = sync.OnceFunc(a.routes)
 	a.openapi = sync.OnceValues(a.document)
 	a.Handler = a.Gateway.Mount(a)
 	return a, nil

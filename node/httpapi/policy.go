@@ -13,6 +13,7 @@ import (
 
 // Policy implements gateway.Front.
 func (a *api) Policy(r *http.Request) gateway.Policy {
+	a.setUp()
 	path := r.URL.Path
 	p := gateway.Policy{
 		Exempt:   isProbe(path) || isConsole(path),

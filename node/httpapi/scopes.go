@@ -72,6 +72,9 @@ var scopeOperations = map[social.Scope]string{
 // scopeOf returns the entry of scopeOperations that lists an operation.
 func scopeOf(operation string) (_ social.Scope, listed bool) {
 	for scope, operations := range scopeOperations {
+		if !strings.Contains(operations, operation) { // most do not
+			continue
+		}
 		for id := range strings.FieldsSeq(operations) {
 			if id == operation {
 				return scope, true
