@@ -153,10 +153,9 @@ var ofTheMoment = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\d+
 func (w *world) answers() []heard {
 	w.t.Helper()
 	var all []heard
-	operations := w.operations()
 	for _, viewer := range []string{visitor, "ada", "eve", "follower", "mentioned", "muter"} {
 		v := &viewing{world: w, viewer: viewer}
-		for _, op := range operations {
+		for _, op := range w.operations() {
 			if r := rules[op.ID]; op.changes() != "" || r.figures || strings.HasPrefix(op.path, "/v1/cluster/") {
 				continue
 			}

@@ -206,7 +206,7 @@ func (f *surface) valid(op *apiOperation) attempt {
 // named returns a plausible value for a parameter or member.
 func (f *surface) named(name string) string {
 	switch name {
-	case "user":
+	case "user", "contact_user":
 		return f.ada.ID
 	case "other", "friend", "member":
 		return f.bob.ID
@@ -231,6 +231,10 @@ func (f *surface) named(name string) string {
 		return "ada@example.org"
 	case "cron":
 		return "@daily"
+	case "language":
+		return "en"
+	case "timeline":
+		return "home"
 	case "zone":
 		return "Europe/Paris"
 	}

@@ -173,11 +173,15 @@ func (op *apiOperation) turn() string { return fmt.Sprint(rules[op.ID].ends, op.
 func (op *apiOperation) changes() string { return strings.TrimPrefix(op.method, "GET") }
 
 func (w *world) operations() []*apiOperation {
+	if w.documented != nil {
+		return w.documented
+	}
 	var raw json.RawMessage
 	w.expect(http.StatusOK, 0, nil, "GET", "/openapi.json", nil, &raw)
 	var doc apiDocument
 	if err := json.Unmarshal(raw, &doc); err != nil {
 		w.t.Fatal(err)
 	}
-	return doc.operations()
+	w.documented = doc.operations()
+	return w.documented
 }

@@ -138,9 +138,16 @@ var (
 	anyPrev   = regexp.MustCompile(`"prev":"[^"<]+"`)
 	anyCounts = regexp.MustCompile(`,"counts":{[^}]*}`)
 	anySecret = regexp.MustCompile(`"(secret|token)":"[^"]*"`)
-	anyPlace  = regexp.MustCompile(`("slot":|"partition":|"key":"|partition )\d+`)
 	anyPlaces = regexp.MustCompile(`("places":\[\{[^\]]*\]\})(,\{[^\]]*\]\})*`)
 )
+
+// anyPlace has an expression for each way to name a place. One with alternatives would be far slower.
+var anyPlace = []*regexp.Regexp{
+	regexp.MustCompile(`("slot":)\d+`), regexp.MustCompile(`("partition":)\d+`), regexp.MustCompile(`("key":")\d+`), regexp.MustCompile(`(partition )\d+`),
+}
+
+// onOneNode makes what is said of a scattered cluster look as if it had one node.
+var onOneNode = strings.NewReplacer("node-b", "node-a", "node-c", "node-a", `"local":false,"caught_up":false`, `"local":true,"caught_up":true`)
 
 // nameless replaces what differs between two worlds in which the same happened: an id by
 // its time, which no two things share, a cursor that nobody can read by its length, and
@@ -160,8 +167,13 @@ func (v *viewing) nameless(text string) string {
 		})
 	}
 	if has(`"slot":`, "partition", `"key":`) {
-		text = anyPlace.ReplaceAllString(text, "$1…") // an account gets a random slot
+		for _, place := range anyPlace {
+			text = place.ReplaceAllString(text, "$1…") // an account gets a random slot
+		}
 		text = anyPlaces.ReplaceAllString(text, "$1") // and may share a partition with another
+	}
+	if has("node-") {
+		text = onOneNode.Replace(text)
 	}
 	if has(`"secret":`, `"token":`) {
 		text = anySecret.ReplaceAllString(text, `"$1":"…"`)

@@ -86,6 +86,8 @@ type world struct {
 	public  *follower            // of the change feed, since before the first post
 	begun   time.Time
 	acts    int
+
+	documented []*apiOperation // once operations has read them
 }
 
 // begin is when everything begins, in virtual time.

@@ -79,7 +79,7 @@ type NewContentFilter struct {
 	Title     string          `json:"title" minLength:"1" maxLength:"100"`
 	Contexts  []FilterContext `json:"contexts" minItems:"1" nullable:"false" enum:"home,notifications,public,thread,account" doc:"Where the filter applies. home includes lists, public includes hashtags and search, thread includes conversations, and account is a profile."`
 	Action    FilterAction    `json:"action,omitempty" enum:"hide,warn,blur" doc:"hide removes the post from the results. With warn, the default, clients show a warning in place of the post; with blur, they blur its media."`
-	ExpiresIn int             `json:"expires_in,omitempty" minimum:"0" doc:"Seconds until the filter expires. By default it never does."`
+	ExpiresIn int             `json:"expires_in,omitempty" minimum:"0" maximum:"2000000000" doc:"Seconds until the filter expires. By default it never does."`
 	Keywords  []FilterKeyword `json:"keywords,omitempty" nullable:"false"`
 	Posts     []FilteredPost  `json:"posts,omitempty" nullable:"false"`
 	Key       string          `json:"-"`
@@ -90,7 +90,7 @@ type ContentFilterPatch struct {
 	Title     *string          `json:"title,omitempty" minLength:"1" maxLength:"100"`
 	Contexts  *[]FilterContext `json:"contexts,omitempty" minItems:"1" enum:"home,notifications,public,thread,account"`
 	Action    *FilterAction    `json:"action,omitempty" enum:"hide,warn,blur"`
-	ExpiresIn *int             `json:"expires_in,omitempty" minimum:"0" doc:"Seconds from now until the filter expires; 0 means never."`
+	ExpiresIn *int             `json:"expires_in,omitempty" minimum:"0" maximum:"2000000000" doc:"Seconds from now until the filter expires; 0 means never."`
 	Keywords  *[]FilterKeyword `json:"keywords,omitempty" doc:"Replaces all keywords."`
 	Posts     *[]FilteredPost  `json:"posts,omitempty" doc:"Replaces all posts."`
 }
