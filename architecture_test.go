@@ -87,7 +87,7 @@ var boundaries = []boundary{
 	{"github.com/wneessen/...", []string{"node/outbound/mail"}, false,
 		"services write messages, and do not know how they travel"},
 	{"modernc.org/...", []string{"node/export/sqlreplica", "testnet/internal/peers"}, false,
-		"one package writes to databases of others; a cluster itself needs none"},
+		"one package writes to databases of others; the benchmark prepares that of GoToSocial; a cluster itself needs none"},
 	{"github.com/danielgtaylor/huma/...", []string{"node/httpapi"}, false,
 		"services do not know that they are served over HTTP"},
 	{"github.com/alecthomas/kong", []string{"cmd/grapevine", "node/config"}, false,
