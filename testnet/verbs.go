@@ -109,7 +109,7 @@ func (o *options) common(f *flag.FlagSet) {
 	f.StringVar(&o.data, "data", "", "run directory `DIR`, kept at the end (default: a temporary directory)")
 	// Defaults of flags that a verb does not define must pass verify as well.
 	o.nodes, o.workers, o.timeout, o.duration, o.rounds, o.clients, o.output = 3, 64, time.Minute, time.Second, 1, 1, "table"
-	o.large, o.keys = 1, minKeys
+	o.large, o.keys, o.accounts = 1, minKeys, bench.DefaultAccounts
 }
 
 func upFlags(f *flag.FlagSet, o *options) {
