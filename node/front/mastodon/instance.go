@@ -86,8 +86,8 @@ type rule struct {
 
 func (a community) rules() []rule {
 	all := make([]rule, len(a.Rules))
-	for i, text := range a.Rules {
-		all[i] = rule{ID: strconv.Itoa(i + 1), Text: text}
+	for i, wording := range a.Rules {
+		all[i] = rule{ID: strconv.Itoa(i + 1), Text: wording}
 	}
 	return all
 }

@@ -33,7 +33,7 @@ func (a *app) listen(t *testing.T, query string) *listener {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
-	conn, _, err := websocket.Dial(ctx, a.cluster.url()+"/api/v1/streaming/"+query, &websocket.DialOptions{Subprotocols: strings.Fields(a.token)}) //nolint:bodyclose // the library closes it
+	conn, _, err := websocket.Dial(ctx, a.cluster.url()+"/api/v1/streaming/"+query, &websocket.DialOptions{Subprotocols: strings.Fields(a.token)})
 	if err != nil {
 		t.Fatal(err)
 	}
