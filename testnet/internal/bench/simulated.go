@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,10 +15,15 @@ import (
 	"grapevine/node/client"
 	"grapevine/node/config"
 	"grapevine/node/ops/loadgen"
+	"grapevine/node/routing"
 	"grapevine/p2p"
 	"grapevine/p2p/simnet"
+	"grapevine/services/platform/schema"
 	"grapevine/services/users"
+	"grapevine/store"
 	"grapevine/store/memdb"
+	"grapevine/store/replica"
+	"grapevine/store/ring"
 )
 
 // linkDelay is the time that a message takes between simulated nodes.
@@ -35,14 +41,18 @@ func simulatedSecret() config.Secret { return config.Secret{1} }
 // startSimulated returns a cluster whose nodes are all members. It must be closed even after an error.
 func startSimulated(nodes int) (*simulated, error) {
 	c := &simulated{net: simnet.New(simnet.Options{MinDelay: linkDelay, MaxDelay: linkDelay})}
+	cfg := config.Default("simulated")
+	disks, err := formCluster(cfg, nodes)
+	if err != nil {
+		return c, err
+	}
+	var nets []*simnet.Node
 	for i := range nodes {
-		cfg, name := config.Default("simulated"), fmt.Sprint("node-", i)
-		if i > 0 {
-			cfg.Join = []string{"node-0:7402"}
-		}
-		net := c.net.Join(p2p.NodeID(name), p2p.Addrs{HTTP: name + ":7400"})
+		nets = append(nets, c.net.Join(simulatedID(i), p2p.Addrs{HTTP: string(simulatedID(i)) + ":7400"}))
+	}
+	for i, net := range nets {
 		n, err := node.Assemble(cfg, node.Deps{
-			Engine: memdb.New(), Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
+			Engine: disks[i], Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
 			Secret: simulatedSecret(), HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1},
 		}, slog.New(slog.DiscardHandler))
 		if err != nil {
@@ -51,12 +61,45 @@ func startSimulated(nodes int) (*simulated, error) {
 		c.nodes = append(c.nodes, n)
 	}
 	for began := time.Now(); slices.ContainsFunc(c.nodes, func(n *node.Node) bool { return !n.Active() }); time.Sleep(100 * time.Millisecond) {
-		if time.Since(began) > 10*time.Minute {
+		if time.Since(began) > time.Minute {
 			return c, errors.New("the nodes do not form a cluster")
 		}
 	}
-	time.Sleep(time.Second) // until all know the last change of the ring
 	return c, nil
+}
+
+func simulatedID(index int) p2p.NodeID { return p2p.NodeID(fmt.Sprint("node-", index)) }
+
+// formCluster returns the disks of an empty cluster: each founds the same one, and is given the ring
+// of all. Joining would take most of the time, since every node processes every change of the ring.
+func formCluster(cfg config.Config, nodes int) (disks []*memdb.DB, err error) {
+	cluster := ring.Cluster{ID: "simulated", PartitionBits: uint8(cfg.PartitionBits), Copies: cfg.Copies}
+	all, transports := ring.NewView(cluster), []p2p.Transport{}
+	for i := range nodes {
+		apart := simnet.New(simnet.Options{})
+		defer apart.Close()
+		id, disk := simulatedID(i), memdb.New()
+		net := apart.Join(id, p2p.Addrs{})
+		s, failed := replica.Open(replica.Config{
+			Self: id, Engine: disk, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),
+			Router: routing.New(routing.Config{Self: id, Alive: net.Members().Alive, Now: time.Now}),
+			Found:  &cluster, Weight: cfg.Weight, Indexed: schema.Indexed, Invalidate: func([]store.Key) {}, Log: slog.New(slog.DiscardHandler),
+		})
+		if failed != nil {
+			return nil, failed
+		}
+		defer func() { err = errors.Join(err, s.Close()) }()
+		if _, err := all.Merge(s.View()); err != nil {
+			return nil, err
+		}
+		disks, transports = append(disks, disk), append(transports, net.Transport())
+	}
+	for _, t := range transports {
+		if _, err := t.Call(context.Background(), t.Self(), "replica/ring", all.Append(nil)); err != nil {
+			return nil, err
+		}
+	}
+	return disks, nil
 }
 
 func (c *simulated) close() (err error) {

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"testing"
 	"testing/synctest"
@@ -33,5 +34,36 @@ func TestTrafficTable(t *testing.T) {
 		if err := PrintTraffic(os.Stdout, countTraffic(t, cfg, nodes)); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// TestTheTrafficOfARequestStaysWithinItsBounds is kept quick by a small community and a short run,
+// so its caches are colder and its counts higher than those of `testnet traffic`. The bounds leave a
+// margin of 40% or more, since scheduling changes the counts.
+func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
+	for _, most := range []Traffic{
+		{Nodes: 3, Messages: 1, Bytes: 400, RoundTrips: 0.3},
+		{Nodes: 12, Messages: 13, Bytes: 3200, RoundTrips: 1.6},
+		{Nodes: 48, Messages: 43, Bytes: 9000, RoundTrips: 4.5},
+	} {
+		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
+			if testing.Short() && most.Nodes > 3 {
+				t.Skip("many nodes")
+			}
+			all := countTraffic(t, TrafficConfig{Rate: 2000, Requests: 600, Accounts: 30, Follows: 15}, most.Nodes)
+			idle, mixture, home := all[0], all[1], all[2]
+			if idle.Messages > 4 {
+				t.Errorf("an idle node sends %.1f messages a second", idle.Messages)
+			}
+			if mixture.Messages > most.Messages || mixture.Bytes > most.Bytes || mixture.RoundTrips > most.RoundTrips {
+				t.Errorf("a request may take %g messages, %g bytes and %g round trips", most.Messages, most.Bytes, most.RoundTrips)
+			}
+			if home.MostRoundTrips > 1 {
+				t.Errorf("a warm home page takes up to %g round trips", home.MostRoundTrips)
+			}
+			if err := PrintTraffic(t.Output(), all); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
