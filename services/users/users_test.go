@@ -397,7 +397,7 @@ func TestARefToNobodyIsNotFound(t *testing.T) {
 		_, err := f.Get(t.Context(), ref)
 		wantKind(t, ref, err, social.NotFound, "")
 	}
-	if _, err := f.Get(t.Context(), "ann"); !strings.Contains(err.Error(), "with an @") {
+	if _, err := f.Get(t.Context(), "ann"); !strings.Contains(err.Error(), "put @ in front") {
 		t.Errorf("who leaves out the @ is told %q", err)
 	}
 }
