@@ -37,7 +37,7 @@ func TestADirectoryThatVanishedDoesNotKeepTheEngineOpen(t *testing.T) {
 	if err := os.Rename(dir, dir+".away"); err != nil {
 		t.Fatal(err)
 	}
-	if err := db.Close(); err == nil || !strings.Contains(err.Error(), "check that the directory is there") {
+	if err := db.Close(); err == nil || !strings.Contains(err.Error(), "check that the directory exists") {
 		t.Errorf("closed with %v", err)
 	}
 	if err := os.Rename(dir+".away", dir); err != nil {

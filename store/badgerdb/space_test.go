@@ -44,7 +44,7 @@ func TestAWatermarkThatNoDiskReachesNeverAllowsWrites(t *testing.T) {
 func TestOpeningIsRefusedWhereRecoveryCouldFillTheDisk(t *testing.T) {
 	t.Parallel()
 	w := &watermark{min: DefaultMinFreeBytes, measure: func() (uint64, error) { return minOpenBytes - 1, nil }}
-	if err := w.enoughToOpen(); !errors.Is(err, store.ErrNoSpace) || !strings.Contains(err.Error(), "make room") {
+	if err := w.enoughToOpen(); !errors.Is(err, store.ErrNoSpace) || !strings.Contains(err.Error(), "free some disk space") {
 		t.Errorf("got %v, want ErrNoSpace and what to do", err)
 	}
 	w.measure = func() (uint64, error) { return minOpenBytes, nil }
