@@ -210,7 +210,7 @@ func (f *surface) named(name string) string {
 		return f.ada.ID
 	case "other", "friend", "member":
 		return f.bob.ID
-	case "id", "reply_to", "up_to", "quote", "post":
+	case "id", "reply_to", "up_to", "last_read_id", "quote", "post":
 		return f.post
 	case "username":
 		f.names++
