@@ -86,13 +86,21 @@ func (r *Router) Begin(op replica.Op, node p2p.NodeID) (done func(replica.Outcom
 		h, took := r.of(op, node), now.Sub(began)
 		h.end(call, now)
 		r.heard(node, outcome, now)
-		if node != r.cfg.Self && (outcome == replica.Answered || outcome == replica.Abandoned) {
+		if node != r.cfg.Self && (outcome == replica.Answered || outcome == replica.Abandoned) && !r.sluggish(node, now) {
 			r.recent[op].add(took)
 		}
 		if h.note(outcome, took, now, r.outlier(op, node, took, now)) && r.mayEject(op, node, now) {
 			h.eject(now)
 		}
 	}
+}
+
+// sluggish reports whether a node's reads currently take far longer than those of the others. Its
+// calls must not raise the hedge delay: with warm caches they can be a large share of all calls.
+// The caller holds the mutex.
+func (r *Router) sluggish(node p2p.NodeID, now time.Time) bool {
+	h := r.health[key{node, replica.OpRead}]
+	return h != nil && r.outlier(replica.OpRead, node, h.delay(now), now)
 }
 
 // heard records whether a node answers. After a node leaves a request of any kind
@@ -130,6 +138,9 @@ func (r *Router) Ejected(op replica.Op, node p2p.NodeID) bool {
 func (r *Router) HedgeAfter(op replica.Op) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.recent[op].n < step { // too few of its own kind
+		op = replica.OpRead
+	}
 	return r.recent[op].p95()
 }
 

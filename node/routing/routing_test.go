@@ -391,7 +391,19 @@ func TestASecondIsAskedAfterWhatMostCallsTake(t *testing.T) {
 	if got := w.router.HedgeAfter(replica.OpRead); got < 85*time.Millisecond || got > 97*time.Millisecond {
 		t.Errorf("of 1 to 100 ms the 95th percentile is %s", got)
 	}
-	if got := w.router.HedgeAfter(replica.OpWrite); got != w.router.HedgeAfter(replica.OpScan) {
-		t.Errorf("what is not known is not the same: %s", got)
+	if got := w.router.HedgeAfter(replica.OpWrite); got != w.router.HedgeAfter(replica.OpRead) {
+		t.Errorf("a kind without calls does not go by reads: %s", got)
+	}
+}
+
+func TestASlowNodeDoesNotDelayHedges(t *testing.T) {
+	t.Parallel()
+	w := newWorld()
+	for range 32 {
+		w.answer("a", 2*time.Millisecond)
+		w.answer("b", 400*time.Millisecond)
+	}
+	if got := w.router.HedgeAfter(replica.OpRead); got != 2*time.Millisecond {
+		t.Errorf("the delay is %s", got)
 	}
 }
