@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/url"
@@ -132,50 +131,27 @@ func (b *bench) goToSocial(ctx context.Context) (_ *costed, err error) {
 	return c, nil
 }
 
-// ask sends a request of an app with a JSON body, and decodes the reply.
-func (c *conn) ask(method, path, token, body string, into any) error {
-	var content []byte
-	if body != "" {
-		content = []byte(body)
-	}
-	if _, err := c.call(asApp(render(method, path, token, content))); err != nil {
+// ask sends a request of an app, and decodes the reply.
+func (c *conn) ask(method, path, token string, body []byte, into any) error {
+	if _, err := c.call(asApp(render(method, path, token, body))); err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	return c.decode(into)
 }
 
-// enrolApps loads accounts and their follows through Mastodon's API.
+// enrolApps loads accounts and their follows into GoToSocial.
 func enrolApps(ctx context.Context, server *peers.GoToSocial, d *dataset.Dataset) (*population, error) {
-	const app = `"redirect_uris":"urn:ietf:wg:oauth:2.0:oob","redirect_uri":"urn:ietf:wg:oauth:2.0:oob","scopes":"read write","scope":"read write"`
-	type granted struct {
-		ID     string `json:"client_id"`
-		Secret string `json:"client_secret"`
-		Token  string `json:"access_token"`
-	}
-	var own granted
-	c := &conn{addr: server.Addr}
-	defer c.close()
-	if err := c.ask("POST", "/api/v1/apps", "", `{"client_name":"testnet",`+app+`}`, &own); err != nil {
-		return nil, err
-	}
-	grant := fmt.Sprintf(`{"grant_type":"client_credentials","client_id":%q,"client_secret":%q,%s}`, own.ID, own.Secret, app)
-	if err := c.ask("POST", "/oauth/token", "", grant, &own); err != nil {
-		return nil, err
-	}
 	p := newPopulation(d)
-	err := p.each(ctx, server.Addr, func(c *conn, m *member) error {
-		var made granted
-		form := fmt.Sprintf(`{"username":%q,"email":"%[1]s@example.org","password":%q,"agreement":true,"locale":"en"}`, m.name, rand.Text())
-		err := c.ask("POST", "/api/v1/accounts", own.Token, form, &made)
-		m.Token = made.Token
-		return err
-	})
+	err := p.each(ctx, server.Addr, func(_ *conn, m *member) error { return server.SignUp(ctx, m.name) })
 	if err == nil {
 		err = server.ApproveAll(ctx)
 	}
 	if err == nil {
-		err = p.each(ctx, server.Addr, func(c *conn, m *member) error {
-			return c.ask("GET", "/api/v1/accounts/verify_credentials", m.Token, "", &struct{ ID *string }{&m.ID})
+		err = p.each(ctx, server.Addr, func(c *conn, m *member) (err error) {
+			if m.Token, err = server.LogIn(ctx, m.name); err != nil {
+				return err
+			}
+			return c.ask("GET", "/api/v1/accounts/verify_credentials", m.Token, nil, &struct{ ID *string }{&m.ID})
 		})
 	}
 	if err != nil {
@@ -183,7 +159,7 @@ func enrolApps(ctx context.Context, server *peers.GoToSocial, d *dataset.Dataset
 	}
 	return p, p.each(ctx, server.Addr, func(c *conn, m *member) error {
 		for _, other := range m.follows {
-			if err := c.ask("POST", "/api/v1/accounts/"+p.members[other].ID+"/follow", m.Token, "{}", &struct{}{}); err != nil {
+			if err := c.ask("POST", "/api/v1/accounts/"+p.members[other].ID+"/follow", m.Token, []byte("{}"), &struct{}{}); err != nil {
 				return err
 			}
 		}

@@ -2,15 +2,20 @@ package peers
 
 import (
 	"context"
+	"crypto/rand"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	_ "modernc.org/sqlite" // the driver for GoToSocial's database
 )
@@ -40,6 +45,8 @@ advanced-throttling-multiplier: 0
 type GoToSocial struct {
 	Addr         string
 	program, dir string
+	host         string
+	password     string // of all accounts
 	server       *server
 }
 
@@ -47,7 +54,7 @@ type GoToSocial struct {
 // below dir. The folder web must lie beside the program, as it does in a release. The error is
 // exec.ErrNotFound if there is no such program.
 func StartGoToSocial(ctx context.Context, dir, host string) (_ *GoToSocial, err error) {
-	g := &GoToSocial{}
+	g := &GoToSocial{host: host, password: rand.Text()}
 	if g.program, err = exec.LookPath("gotosocial"); err != nil {
 		return nil, err
 	}
@@ -80,20 +87,86 @@ func (g *GoToSocial) start(ctx context.Context) (err error) {
 	}
 	// It compiles SQLite and migrates its database first, and answers 503 meanwhile.
 	return g.server.awaitFor(ctx, 10*patience, func(ctx context.Context) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+g.Addr+"/api/v1/instance", nil)
-		if err != nil {
-			return err
-		}
-		reply, err := http.DefaultClient.Do(request)
-		if err != nil {
-			return err
-		}
-		defer reply.Body.Close()
-		if reply.StatusCode != http.StatusOK {
-			return errors.New(reply.Status)
-		}
-		return nil
+		_, err := g.browser().send(ctx, http.MethodGet, "/api/v1/instance", nil, nil)
+		return err
 	})
+}
+
+// browser keeps cookies, and follows no redirects.
+type browser struct {
+	client http.Client
+	origin string
+}
+
+func (g *GoToSocial) browser() *browser {
+	jar, _ := cookiejar.New(nil) // it cannot fail without options
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, g.Addr)
+	}
+	return &browser{origin: "http://" + g.host, client: http.Client{
+		Jar: jar, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+}
+
+// send submits a form, and decodes the JSON reply unless into is nil. It returns the Location header.
+func (b *browser) send(ctx context.Context, method, path string, form url.Values, into any) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, method, b.origin+path, strings.NewReader(form.Encode()))
+	if err != nil {
+		return "", err
+	}
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	reply, err := b.client.Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer reply.Body.Close()
+	if reply.StatusCode >= http.StatusBadRequest {
+		return "", fmt.Errorf("%s %s: %s", method, path, reply.Status)
+	}
+	if into != nil {
+		err = json.NewDecoder(reply.Body).Decode(into)
+	}
+	return reply.Header.Get("Location"), err
+}
+
+// SignUp fills in the sign-up form. The account works after ApproveAll.
+func (g *GoToSocial) SignUp(ctx context.Context, name string) error {
+	form := url.Values{"username": {name}, "email": {name + "@example.org"}, "password": {g.password}, "agreement": {"true"}, "locale": {"en"}}
+	_, err := g.browser().send(ctx, http.MethodPost, "/signup", form, nil)
+	return err
+}
+
+// LogIn registers an app, has an account authorize it, and returns the token.
+func (g *GoToSocial) LogIn(ctx context.Context, name string) (string, error) {
+	const redirect, scopes = "testnet://done", "read write"
+	var app struct {
+		ID     string `json:"client_id"`
+		Secret string `json:"client_secret"`
+		Token  string `json:"access_token"`
+	}
+	b := g.browser()
+	if _, err := b.send(ctx, http.MethodPost, "/api/v1/apps", url.Values{"client_name": {"testnet"}, "redirect_uris": {redirect}, "scopes": {scopes}}, &app); err != nil {
+		return "", err
+	}
+	grant := url.Values{"client_id": {app.ID}, "redirect_uri": {redirect}, "scope": {scopes}, "response_type": {"code"}}
+	if _, err := b.send(ctx, http.MethodGet, "/oauth/authorize?"+grant.Encode(), nil, nil); err != nil {
+		return "", err
+	}
+	if _, err := b.send(ctx, http.MethodPost, "/auth/sign_in", url.Values{"username": {name + "@example.org"}, "password": {g.password}}, nil); err != nil {
+		return "", err
+	}
+	location, err := b.send(ctx, http.MethodPost, "/oauth/authorize", nil, nil)
+	if err != nil {
+		return "", err
+	}
+	back, err := url.Parse(location)
+	if err != nil {
+		return "", err
+	}
+	grant["grant_type"], grant["client_secret"], grant["code"] = []string{"authorization_code"}, []string{app.Secret}, back.Query()["code"]
+	_, err = b.send(ctx, http.MethodPost, "/oauth/token", grant, &app)
+	return app.Token, err
 }
 
 // PID returns the id of its process, which ApproveAll changes.
