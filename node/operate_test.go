@@ -114,7 +114,7 @@ func TestANodeThatIsDownIsNamedWithTheWayOut(t *testing.T) {
 			var h client.Health
 			s.expect(http.StatusOK, 0, nil, "GET", "/v1/cluster/health", nil, &h)
 			for _, p := range h.Problems {
-				if strings.HasPrefix(p.What, "node node-c is down: its copies are missing, and the log") && strings.Contains(p.Do, "grapevine forget node-c") {
+				if strings.HasPrefix(p.What, "node node-c is down: its copies are missing, and log entries") && strings.Contains(p.Do, "grapevine forget node-c") {
 					return nil
 				}
 			}
