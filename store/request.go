@@ -42,6 +42,9 @@ type Request struct {
 	// Brief promises that the call waits for no events, so that rows as they were just before it
 	// began will do. Only then are Subscriptions and the cache of rows used.
 	Brief bool
+	// Writes says that the call may write. What it decides on must be as an owner had it when the call began,
+	// so it renews the lease of cached rows first.
+	Writes bool
 
 	missed atomic.Bool
 	began  atomic.Uint64

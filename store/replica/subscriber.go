@@ -172,7 +172,7 @@ func (s *Store) subscribed(ctx context.Context, slot store.Slot) (bool, *round) 
 	l, began := &s.partitions[p].subscription, r.Began(s.subscriber.clock.Load())
 	from, has, needs := l.from.Load(), l.vector.Load(), r.Needs(p)
 	lacks := len(needs) > 0 && (has == nil || !has.Covers(vectorOf(needs))) && !faulty(cacheIgnoresSession)
-	if from != nil && !lacks && s.leased(from, l, began) {
+	if from != nil && !lacks && s.leased(from, l, r) {
 		return true, nil
 	}
 
@@ -185,14 +185,14 @@ func (s *Store) subscribed(ctx context.Context, slot store.Slot) (bool, *round) 
 		from.wanted = append(from.wanted, p)
 	}
 	if from.heard.Load() > began || from.late() { // a request waits for each source once
-		return !lacks && s.leased(from, l, began), nil
+		return !lacks && s.leased(from, l, r), nil
 	}
 	return false, s.roundAfter(from, began)
 }
 
-// leased reports whether a source was heard of recently enough for a request: within the lease, or since
-// the request began. It renews a lease that is about to end.
-func (s *Store) leased(from *source, l *subscription, began uint64) bool {
+// leased reports whether a source was heard of recently enough for a request: since the request began or, if that
+// only reads, within the lease. It renews a lease that is about to end.
+func (s *Store) leased(from *source, l *subscription, r *store.Request) bool {
 	heard := from.heard.Load()
 	if heard <= max(from.after.Load(), l.after.Load()) {
 		return false
@@ -201,7 +201,7 @@ func (s *Store) leased(from *source, l *subscription, began uint64) bool {
 	if left > 0 && left < renewAhead {
 		s.renewSoon(from)
 	}
-	return left > 0 || heard > began
+	return left > 0 && !r.Writes || heard > r.Began(s.subscriber.clock.Load())
 }
 
 // renewSoon begins a round, unless there is one. The caller may hold subscriber.mu.

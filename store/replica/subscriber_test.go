@@ -163,6 +163,20 @@ func TestANodeReadsWhatWasWrittenThroughItWithoutASession(t *testing.T) {
 	})
 }
 
+func TestARequestThatWritesDecidesOnWhatItsSourceHasNow(t *testing.T) {
+	t.Parallel()
+	subscribing(t, lan, func(c *cluster, _ keeper, k store.Key, owners []p2p.NodeID) {
+		for i := range 40 { // more than are pushed at once
+			c.write(c.t.Context(), owners[0], put(k, strconv.Itoa(i)))
+			ctx := brief("")
+			store.RequestOf(ctx).Writes = true
+			if got := c.value(ctx, id(0), k); got != strconv.Itoa(i) {
+				t.Fatalf("after write %d it reads %q", i, got)
+			}
+		}
+	})
+}
+
 func TestManyChangesAreBatched(t *testing.T) {
 	t.Parallel()
 	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {

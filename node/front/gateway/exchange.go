@@ -47,6 +47,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	cfg := &x.gateway.cfg
 	x.w, x.Request, x.client, x.start = w, r, r.Context(), time.Now()
 	x.store.ID, x.store.Brief = x.requestID(), !x.policy.Stream && x.policy.LongPoll == 0
+	x.store.Writes = r.Method != http.MethodGet && r.Method != http.MethodHead
 	ctx, cancel := context.WithTimeout(r.Context(), cfg.Timeout+x.policy.LongPoll)
 	defer cancel()
 	if _, traced := trace.Of(ctx); !traced { // or the forwarding call has a span
