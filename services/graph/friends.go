@@ -18,16 +18,12 @@ func (s *Service) Befriend(ctx context.Context, who social.Identity, ref, friend
 	if err != nil {
 		return "", err
 	}
-	rows, err := s.between(ctx, schema.Block(who.User, other), schema.Block(other, who.User),
-		schema.Agreed(who.User, other), schema.Agreed(other, who.User))
+	rows, err := s.unlessBlocked(ctx, "be friends", who.User, other, schema.Agreed(who.User, other), schema.Agreed(other, who.User))
 	if err != nil {
 		return "", err
 	}
-	if rows[0].Exists() || rows[1].Exists() {
-		return "", blocked("be friends")
-	}
 	state := social.Requested
-	if rows[3].Exists() {
+	if rows[1].Exists() {
 		// who may have just ended the friendship that the other agreed to.
 		over, err := s.ending(ctx, who.User, other)
 		if err != nil {
@@ -37,7 +33,7 @@ func (s *Service) Befriend(ctx context.Context, who social.Identity, ref, friend
 			state = social.Friends
 		}
 	}
-	return state, s.agree(ctx, other, schema.Agreed(who.User, other), rows[2].Exists())
+	return state, s.agree(ctx, other, schema.Agreed(who.User, other), rows[0].Exists())
 }
 
 // ending reports whether a user ended a relation to which another had agreed, and fan-out

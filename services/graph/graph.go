@@ -123,23 +123,20 @@ func (s *Service) Follow(ctx context.Context, who social.Identity, follower, fol
 	if err != nil {
 		return err
 	}
-	rows, err := s.between(ctx, schema.Block(who.User, other), schema.Block(other, who.User), schema.Following(who.User, other),
-		schema.User(other), schema.Applied(who.User, other))
+	rows, err := s.unlessBlocked(ctx, "follow", who.User, other, schema.Following(who.User, other), schema.User(other), schema.Applied(who.User, other))
 	if err != nil {
 		return err
 	}
-	if rows[0].Exists() || rows[1].Exists() {
-		return blocked("follow")
+	following, account, applied := rows[0], rows[1], rows[2]
+	if schema.IsSet(account, schema.FieldLocked) && !following.Exists() {
+		return s.agree(ctx, other, schema.Applied(who.User, other), applied.Exists())
 	}
-	if schema.IsSet(rows[3], schema.FieldLocked) && !rows[2].Exists() {
-		return s.agree(ctx, other, schema.Applied(who.User, other), rows[4].Exists())
-	}
-	if rows[4].Exists() { // from when it was locked
+	if applied.Exists() { // from when it was locked
 		if err := s.change(ctx, store.Mutation{Key: schema.Applied(who.User, other), Op: store.Remove}); err != nil {
 			return err
 		}
 	}
-	return s.agree(ctx, other, schema.Following(who.User, other), rows[2].Exists())
+	return s.agree(ctx, other, schema.Following(who.User, other), following.Exists())
 }
 
 // agree writes k, a follow or an agreement to be friends. If the row exists, it is
@@ -200,10 +197,26 @@ func (s *Service) between(ctx context.Context, keys ...store.Key) ([]crdt.Row, e
 	return rows, nil
 }
 
-// blocked returns the error for an action that a block prevents. It does not reveal which
-// account blocks the other.
-func blocked(act string) error {
-	return social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", act)
+// unlessBlocked reads rows for an act of a user towards another. If either blocks the other, it
+// returns Forbidden, which does not reveal who does.
+func (s *Service) unlessBlocked(ctx context.Context, act, user, other string, keys ...store.Key) ([]crdt.Row, error) {
+	rows, err := s.between(ctx, append([]store.Key{schema.Block(user, other), schema.Block(other, user), schema.BlockedBy(user, other)}, keys...)...)
+	if err != nil {
+		return nil, err
+	}
+	blocked := rows[0].Exists() || rows[1].Exists()
+	// A new block reaches all copies of its reverse index row first; a lifted one leaves them last.
+	if !blocked && rows[2].Exists() {
+		block, err := schema.Surely(ctx, s.rows, schema.Block(other, user))
+		if err != nil {
+			return nil, fmt.Errorf("read the block of %s: %w", other, err)
+		}
+		blocked = block[0].Exists()
+	}
+	if blocked {
+		return nil, social.Errorf(social.Forbidden, "cannot %s: one of the two accounts blocks the other", act)
+	}
+	return rows[3:], nil
 }
 
 // own returns the id of the user that ref names, which must be who.
