@@ -56,7 +56,12 @@ type quantile struct {
 	high time.Duration
 }
 
-func (q *quantile) add(took time.Duration) {
+// add records a call. One that lost to its hedge does not raise the percentile: it took the
+// hedge delay plus another call, so the delay would feed on itself.
+func (q *quantile) add(took time.Duration, abandoned bool) {
+	if abandoned {
+		took = min(took, q.p95())
+	}
 	q.last[q.n%window] = took
 	q.n++
 	if q.n%step == 0 {

@@ -145,10 +145,10 @@ func (h *health) judge(answered, outlier bool, now time.Time) (eject bool) {
 		h.strikes, h.good = h.strikes+1, 0
 		return !now.Before(h.until) && (h.trial && h.times > 0 || h.strikes >= strikesOut)
 	}
-	h.strikes = 0
-	if !answered {
+	if !answered { // an abandoned call is no sign of health
 		return false
 	}
+	h.strikes = 0
 	if h.good++; h.good >= goodReturn && !now.Before(h.until) {
 		h.trial = false
 	}

@@ -87,7 +87,7 @@ func (r *Router) Begin(op replica.Op, node p2p.NodeID) (done func(replica.Outcom
 		h.end(call, now)
 		r.heard(node, outcome, now)
 		if node != r.cfg.Self && (outcome == replica.Answered || outcome == replica.Abandoned) && !r.sluggish(node, now) {
-			r.recent[op].add(took)
+			r.recent[op].add(took, outcome == replica.Abandoned)
 		}
 		if h.note(outcome, took, now, r.outlier(op, node, took, now)) && r.mayEject(op, node, now) {
 			h.eject(now)
