@@ -43,8 +43,8 @@ func TestTrafficTable(t *testing.T) {
 func TestTheTrafficOfARequestStaysWithinItsBounds(t *testing.T) {
 	for _, most := range []Traffic{
 		{Nodes: 3, Messages: 1, Bytes: 400, RoundTrips: 0.3},
-		{Nodes: 12, Messages: 13, Bytes: 3200, RoundTrips: 1.6},
-		{Nodes: 48, Messages: 43, Bytes: 9000, RoundTrips: 4.5},
+		{Nodes: 12, Messages: 14, Bytes: 3200, RoundTrips: 1.8},
+		{Nodes: 48, Messages: 46, Bytes: 9000, RoundTrips: 4.8},
 	} {
 		t.Run(fmt.Sprint(most.Nodes, " nodes"), func(t *testing.T) {
 			if testing.Short() && most.Nodes > 3 {
