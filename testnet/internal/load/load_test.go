@@ -198,7 +198,7 @@ func TestOtherDataOfTheSameKindIsRefused(t *testing.T) {
 	}
 	first.Close()
 	d.Posts = d.Posts[:10]
-	if _, err := load.OpenJournal(dir, d); err == nil || !strings.Contains(err.Error(), "fresh") {
+	if _, err := load.OpenJournal(dir, d); err == nil || !strings.Contains(err.Error(), "different dataset") {
 		t.Errorf("got %v", err)
 	}
 }
