@@ -182,6 +182,11 @@ var bodies = map[string]any{
 	"enrol-two-factor":             client.Proof{Password: "correct horse"},
 	"enable-two-factor":            client.Factor{Code: "123456"},
 	"disable-two-factor":           client.Proof{Password: "correct horse"},
+	"describe-community":           social.CommunityPatch{},
+	"set-posting-defaults":         social.PostingDefaultsPatch{},
+	"set-marker":                   client.NewMarker{LastReadID: postID},
+	"create-content-filter":        social.NewContentFilter{Title: "spoilers", Contexts: []social.FilterContext{social.InHome}},
+	"update-content-filter":        social.ContentFilterPatch{},
 	"describe-media":               client.MediaPatch{Description: "a cat"},
 }
 
@@ -197,7 +202,11 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 		if op.RequestBody != nil {
 			body, _ = json.Marshal(bodies[op.OperationID])
 		}
-		r := httptest.NewRequest(op.Method, target(op.path, aliceID)+"?key=k&partitions=1&partition=1&channels=public", bytes.NewReader(body))
+		ref := aliceID
+		if op.OperationID == "set-marker" {
+			ref = "home"
+		}
+		r := httptest.NewRequest(op.Method, target(op.path, ref)+"?key=k&partitions=1&partition=1&channels=public", bytes.NewReader(body))
 		op.authorize(r)
 		rec := httptest.NewRecorder()
 		a.ServeHTTP(rec, r)
@@ -207,7 +216,7 @@ func TestEveryDocumentedRouteAnswersAsDocumented(t *testing.T) {
 		checkSchema(t, a, op, rec)
 		if n := strings.Count(op.path, "{"); n != count(op.Parameters, "path") {
 			t.Errorf("%s: the path has %d parameters, the document %d", op, n, count(op.Parameters, "path"))
-		} else if n > 0 && (len(w.refs) != n || w.refs[n-1] != aliceID) {
+		} else if n > 0 && (len(w.refs) != n || w.refs[n-1] != ref) {
 			t.Errorf("%s: the service was asked about %q", op, w.refs)
 		}
 		for name := range op.Responses[strconv.Itoa(rec.Code)].Headers {

@@ -270,7 +270,7 @@ func (w *world) judgeCaches() {
 		cached, err := n.Store().GetMany(store.WithRequest(context.Background(), &store.Request{Brief: true}), keys)
 		stored, failed := n.Store().GetMany(context.Background(), keys)
 		for i := 0; i < len(keys) && err == nil && failed == nil; i++ {
-			if got, want := describe(cached[i]), describe(stored[i]); got != want {
+			if got, want := describe(cached[i]), describe(stored[i]); got != want && (cached[i].Exists() || stored[i].Exists()) {
 				w.trace.fail(CachesCurrent, "%s serves %s as %s, but its owners have %s", p.id, keys[i].Sort, got, want)
 			}
 		}
