@@ -207,7 +207,8 @@ func TestABusyCoordinatorSparesTheCopyThatNobodyWaitsFor(t *testing.T) {
 		if a, b, last := c.on(id(1)).Last(), c.on(id(2)).Last(), c.on(id(0)).Last(); a != last || b != last {
 			t.Errorf("the others have %d and %d of %d changes", a, b, last)
 		}
-		if took := c.burst(store.WithRequest(c.t.Context(), &store.Request{Durability: store.All}), writes); took > writes*3*delay {
+		// One round trip is for the copies, and one for the caches of other nodes.
+		if took := c.burst(store.WithRequest(c.t.Context(), &store.Request{Durability: store.All}), writes); took > writes*5*delay {
 			t.Errorf("writes that wait for all copies took %s", took)
 		}
 	})

@@ -194,12 +194,12 @@ func encodeWrites(ws []store.Write, urgent bool) writesRequest {
 }
 
 func (r writesRequest) decode() (ws []store.Write, err error) {
-	ws, keys, bytes := make([]store.Write, len(r.Writes)), packed(), 0
+	ws, keys, rest, bytes := make([]store.Write, len(r.Writes)), packed(), r.Keys, 0
 	for i, ms := range r.Writes {
 		ws[i].Mutations = make([]store.Mutation, len(ms))
 		for j, m := range ms {
 			var k store.Key
-			k, r.Keys, err = keys.consume(r.Keys)
+			k, rest, err = keys.consume(rest)
 			if bytes += len(k.Sort); err != nil || bytes > consignmentBytes {
 				return nil, errMalformed
 			}

@@ -87,7 +87,7 @@ func parseMultipart(into params, form *multipart.Reader, take func(*multipart.Pa
 	left := int64(maxBody)
 	for range maxParams {
 		part, err := form.NextPart()
-		if err == io.EOF { // a wrapped EOF means that the form is cut short
+		if err == io.EOF { //nolint:errorlint // a wrapped EOF means that the form is cut short
 			return nil
 		}
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 // same result. Partitions without a candidate are left out.
 func Cover[Node ~string](self Node, partitions []store.Partition, candidates func(store.Partition) []Node) map[string][]store.Partition {
 	nodes, number := []Node{self}, map[Node]int{self: 0}
-	offers := make([][]int, 1) // by node, the indexes of its partitions
+	offers := [][]int{nil} // by node, the indexes of its partitions
 	for i, p := range partitions {
 		for _, node := range candidates(p) {
 			n, known := number[node]
