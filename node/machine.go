@@ -261,7 +261,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	m.swim, err = swim.New(ctx, swim.Config{
 		Self: m.host.Self(), Name: cfg.CalledAs(), Edge: cfg.Edge, Key: key, Secret: secret, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
 		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: client.Address(m.scheme + httpAddr)}, Join: cfg.Join,
-		Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
+		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
 		Log: log, Metrics: metrics,
 	})
 	if err != nil {

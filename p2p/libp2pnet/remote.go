@@ -29,8 +29,9 @@ const (
 
 // remote is this host's state of one peer.
 type remote struct {
-	id  p2p.NodeID
-	pid peer.ID
+	id       p2p.NodeID
+	pid      peer.ID
+	answered atomic.Pointer[time.Time] // its last reply to a call
 
 	mu       sync.Mutex
 	lanes    map[string]*laneSlot

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/protocol"
@@ -47,7 +48,27 @@ func (h *Host) Call(ctx context.Context, to p2p.NodeID, name string, request []b
 		result, err = l.call(ctx, request)
 		return err
 	})
+	if err == nil {
+		if r := h.known(to); r != nil {
+			r.answered.Store(new(time.Now()))
+		}
+	}
 	return result, err
+}
+
+// Answered returns when a peer last answered a call, or the zero time.
+func (h *Host) Answered(id p2p.NodeID) time.Time {
+	if r := h.known(id); r != nil && r.answered.Load() != nil {
+		return *r.answered.Load()
+	}
+	return time.Time{}
+}
+
+// known returns the state of a peer, or nil if there is none.
+func (h *Host) known(id p2p.NodeID) *remote {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.remotes[id]
 }
 
 // Send implements p2p.Transport. It returns p2p.ErrOverloaded at once if the queue to the

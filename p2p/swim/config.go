@@ -42,6 +42,8 @@ type Config struct {
 	// Addrs are the addresses to announce, each of at most 128 bytes. New fills in
 	// Gossip.
 	Addrs p2p.Addrs
+	// Answered, if not nil, returns when a member last answered this node by another way than a probe.
+	Answered func(p2p.NodeID) time.Time
 	// Join lists gossip addresses of other nodes, configured by the operator.
 	Join []string
 	// Remembered lists the addresses that an earlier run last passed to Save.
@@ -81,6 +83,9 @@ const (
 	probeInterval = 200 * time.Millisecond
 	probeTimeout  = 100 * time.Millisecond
 	suspicionMult = 2
+	// answerGrace is how long a member counts as alive after it has answered a request, whatever the probes
+	// say. It is less than they need, so a crash is noticed no later.
+	answerGrace = 500 * time.Millisecond
 	// streamTimeout bounds a full exchange of state, and a dial to an unreachable
 	// address.
 	streamTimeout = 2 * time.Second

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 
@@ -20,6 +21,7 @@ type member struct {
 	description
 	meta      string
 	elsewhere string // a second address claimed for it; see NotifyConflict
+	accused   bool   // memberlist has declared it dead, but it still answers
 }
 
 // Members implements p2p.Members. The result is ordered by ID.
@@ -144,10 +146,44 @@ func (s *Swim) NotifyUpdate(n *memberlist.Node) { s.learn(n) }
 func (s *Swim) NotifyLeave(n *memberlist.Node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if m := s.members[p2p.NodeID(n.Name)]; m != nil && m.Alive && m.ID != s.cfg.Self {
+	if m := s.members[p2p.NodeID(n.Name)]; m != nil && m.Alive && m.ID != s.cfg.Self && s.judge(m) {
+		select {
+		case s.accusations <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// judge marks a member that memberlist has declared dead as not alive, unless it still answers requests,
+// which it reports. A node that is short of CPU time misses probes. If the others then took over its work
+// and sent their writes by gossip, all would have more to do, and miss probes too. The caller holds mu.
+func (s *Swim) judge(m *member) (spared bool) {
+	if m.accused = s.cfg.Answered != nil && time.Since(s.cfg.Answered(m.ID)) < answerGrace; !m.accused {
 		m.Alive = false
 		s.log.Info("member is not alive", "peer", m.ID)
 		s.changed()
+	}
+	return m.accused
+}
+
+// runAccusations judges spared members again until they have refuted the accusation or stopped answering.
+func (s *Swim) runAccusations() {
+	var again <-chan time.Time
+	for {
+		select {
+		case <-s.accusations:
+		case <-again:
+		case <-s.ctx.Done():
+			return
+		}
+		again = nil
+		s.mu.Lock()
+		for _, m := range s.members {
+			if m.accused && s.judge(m) {
+				again = time.After(probeTimeout)
+			}
+		}
+		s.mu.Unlock()
 	}
 }
 
@@ -164,6 +200,10 @@ func (s *Swim) learn(n *memberlist.Node) {
 	if old := s.members[id]; old != nil && old.Addrs.Gossip != addrs.Gossip {
 		delete(s.names, old.Addrs.Gossip)
 		delete(s.remembered, old.Addrs.Gossip)
+	}
+	if old := s.members[id]; old != nil && old.accused && old.meta == string(n.Meta) {
+		old.accused = false // the same process has refuted it
+		return
 	}
 	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: true, Edge: d.edge, Earlier: nameless(n.Meta, d), Outdated: d.release < release}
 	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta)}

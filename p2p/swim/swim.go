@@ -39,6 +39,7 @@ type Swim struct {
 	stopJoining context.CancelFunc
 	wg          sync.WaitGroup
 	wake        chan struct{} // capacity 1: members changed
+	accusations chan struct{} // capacity 1: a member was spared
 
 	metOnce     sync.Once
 	met         chan struct{} // closed when another node has first answered a call
@@ -71,6 +72,7 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 		boot:        rand.Uint64(),
 		started:     time.Now(),
 		wake:        make(chan struct{}, 1),
+		accusations: make(chan struct{}, 1),
 		met:         make(chan struct{}),
 		called:      make(chan struct{}),
 		errands:     make(chan func(), maxErrands),
@@ -89,6 +91,7 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 	}
 	s.wg.Go(s.rejoin)
 	s.wg.Go(s.runErrands)
+	s.wg.Go(s.runAccusations)
 	return s, nil
 }
 

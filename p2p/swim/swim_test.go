@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -162,6 +163,31 @@ func TestACrashIsNoticedAndSoIsTheReturnAtAnotherAddress(t *testing.T) {
 		return m.Alive && m.Addrs.Gossip == returned.GossipAddr()
 	})
 	t.Logf("return noticed after %v", time.Since(began))
+}
+
+func TestAMemberThatMissesProbesIsAliveWhileItAnswersRequests(t *testing.T) {
+	t.Parallel()
+	var silent atomic.Bool
+	busy := start(t, nil)
+	watcher := start(t, func(c *Config) {
+		joining(busy)(c)
+		c.Answered = func(p2p.NodeID) (at time.Time) {
+			if !silent.Load() {
+				at = time.Now()
+			}
+			return at
+		}
+	})
+	eventually(t, "they meet", func() bool { return allAlive([]*Swim{busy, watcher}) })
+	if err := busy.Close(); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the probes have failed", func() bool { return watcher.list.NumMembers() == 1 })
+	if !watcher.Alive(busy.cfg.Self) {
+		t.Error("a member that answers counts as dead")
+	}
+	silent.Store(true)
+	eventually(t, "its silence is noticed", func() bool { return !watcher.Alive(busy.cfg.Self) })
 }
 
 func TestALeavingNodeIsKnownToHaveGone(t *testing.T) {
