@@ -54,25 +54,34 @@ func (s *Store) readAll(reads []fillRead) ([]rowcache.Result, error) {
 		lasts := map[rowGroup]string{}
 		for i, read := range reads {
 			r := read.Span.asRange()
-			if results[i], err = readOne(snapshot, read.Kind, r); err != nil {
-				return err
-			}
-			if _, known := lasts[groupOfRange(r)]; read.Last && !known {
-				found, err := scanRange(snapshot, store.Range{Slot: r.Slot, Family: r.Family, Reverse: true, Limit: 1})
-				if err != nil {
+			last, known := lasts[groupOfRange(r)]
+			if read.Last && !known {
+				if last, err = lastKey(snapshot, r); err != nil {
 					return err
 				}
-				if lasts[groupOfRange(r)] = ""; len(found) > 0 {
-					lasts[groupOfRange(r)] = found[0].Key.Sort
+				lasts[groupOfRange(r)], known = last, true
+			}
+			if !known || r.Prefix <= last { // most groups are empty, and a new post's rows would come last
+				if results[i], err = readOne(snapshot, read.Kind, r); err != nil {
+					return err
 				}
 			}
 			if read.Last {
-				results[i].Last, results[i].HasLast = lasts[groupOfRange(r)], true
+				results[i].Last, results[i].HasLast = last, true
 			}
 		}
 		return nil
 	})
 	return results, err
+}
+
+// lastKey returns the greatest sort key in the row group of a range, "" if it is empty.
+func lastKey(snapshot store.Snapshot, r store.Range) (string, error) {
+	found, err := scanRange(snapshot, store.Range{Slot: r.Slot, Family: r.Family, Reverse: true, Limit: 1})
+	if len(found) == 0 {
+		return "", err
+	}
+	return found[0].Key.Sort, err
 }
 
 func readOne(snapshot store.Snapshot, kind store.ReadKind, r store.Range) (result rowcache.Result, err error) {

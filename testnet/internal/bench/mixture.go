@@ -109,7 +109,12 @@ func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind
 	s := &series{name: name, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		return t.population.send(ctx, t.addrs(), b.Clients, d, 0, kinds)
 	}}
-	if _, err := s.run(ctx, b.Duration/2); err != nil {
+	// A cluster has more caches the more nodes it has, so the mixture warms them by count and not by time.
+	d, count := b.Duration/2, 0
+	if len(kinds) > 1 {
+		d, count = time.Hour, 2*len(t.population.members)*len(t.addrs())
+	}
+	if _, err := t.population.send(ctx, t.addrs(), b.Clients, d, count, kinds); err != nil {
 		return nil, fmt.Errorf("%s: %w", s.name, err)
 	}
 	_, err := t.awaitIdle(ctx, 0)
