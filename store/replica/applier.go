@@ -212,18 +212,19 @@ func (s *Store) conclude(group []work, err error) {
 // because its disk is full. Other owners serve them until there is space and anti-entropy
 // has fetched the missed writes.
 func (s *Store) distrustWhatIsMissed(group []work) {
-	for _, w := range group {
-		b, ok := w.(*remoteBatch)
-		if !ok {
-			continue
+	missed := func(id store.Partition) {
+		if p := s.partitions[id]; p.ready() {
+			p.fallBehind()
 		}
-		for i := range b.batch.deltas {
-			if p := s.partitions[b.batch.deltas[i].partition]; p.ready() {
-				p.mu.Lock()
-				p.distrust()
-				p.since = time.Now()
-				p.mu.Unlock()
+	}
+	for _, w := range group {
+		switch w := w.(type) {
+		case *remoteBatch:
+			for i := range w.batch.deltas {
+				missed(w.batch.deltas[i].partition)
 			}
+		case *page:
+			missed(w.partition)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func (j job[T]) round(ctx context.Context) (T, error) {
 // ask sends the job to the first node, and a slow read also to the second. It returns how
 // many nodes it has asked.
 func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, err error) {
-	if nodes[0] == j.s.cfg.Self || len(nodes) == 1 || !j.s.alive(nodes[1]) {
+	if nodes[0] == j.s.cfg.Self || len(nodes) == 1 || !j.s.alive(nodes[1]) || j.op != OpWrite && !j.s.linked(nodes[1]) {
 		out, err = j.askOne(ctx, nodes[0])
 		return out, 1, err
 	}

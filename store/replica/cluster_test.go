@@ -34,6 +34,8 @@ type cluster struct {
 	earlier map[p2p.NodeID]bool
 	// unbundled has those that start as a build with wire 3.
 	unbundled map[p2p.NodeID]bool
+	// unrelayed has those that start as a build with wire 4.
+	unrelayed map[p2p.NodeID]bool
 	// edges has the nodes that start as edge nodes.
 	edges map[p2p.NodeID]bool
 	// calling, if set, is called before each call between nodes.
@@ -157,10 +159,13 @@ func (c *cluster) indexed(f store.Family) bool {
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
 	t = recordingTransport{t, c}
 	if c.earlier[t.Self()] {
-		return earlierTransport{t, []string{"/2", "/4"}}
+		return earlierTransport{t, []string{"/2", "/4", "/5"}}
 	}
 	if c.unbundled[t.Self()] {
-		return earlierTransport{t, []string{"/4"}}
+		return earlierTransport{t, []string{"/4", "/5"}}
+	}
+	if c.unrelayed[t.Self()] {
+		return earlierTransport{t, []string{"/5"}}
 	}
 	return t
 }

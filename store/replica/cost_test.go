@@ -148,7 +148,7 @@ func TestChurnLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReach(t *testing.T) {
+func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReachAndNobodyRelays(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(c *cluster) {
 		gossips := func() (does bool) {
@@ -162,6 +162,14 @@ func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReach(t *testing.T) {
 			}
 			return does
 		}
+		if c.net.Sever(id(0), id(2)); gossips() || c.bytesTo(id(2), "relay/deliver/5") == 0 {
+			t.Errorf("with a relay: %v", c.net.Traffic())
+		}
+		c.net.Heal()
+		c.unrelayed = map[p2p.NodeID]bool{id(1): true}
+		c.crash(id(1))
+		c.start(id(1))
+		c.settle()
 		for name, harm := range map[string]func(a, b p2p.NodeID){"cut": c.net.Cut, "silent": c.net.Sever} {
 			if harm(id(0), id(2)); !gossips() {
 				t.Errorf("no gossip around a link that is %s", name)

@@ -159,17 +159,17 @@ func (s *Store) runCourier(to p2p.NodeID, c *courier) {
 // earlier builds, the last of which is gossip.
 func (s *Store) carry(to p2p.NodeID, c *courier, bundle []byte, contents []envelope) {
 	s.couriers.pace.Allow()
-	if !c.unbundled && !s.couriers.avoid(to) {
-		err := s.cfg.Transport.Send(s.ctx, to, protoBundle, bundle)
+	if !c.unbundled && !s.avoids(to) {
+		err := s.links.Send(s.ctx, to, protoBundle, bundle)
 		if c.unbundled = errors.Is(localError(err), errNotServing); !c.unbundled && s.sent(to, err) {
 			return
 		}
 	}
 	for _, e := range contents {
 		switch {
-		case !s.couriers.avoid(to) && s.sent(to, s.cfg.Transport.Send(s.ctx, to, protoMessage, e.message)):
+		case !s.avoids(to) && s.sent(to, s.links.Send(s.ctx, to, protoMessage, e.message)):
 		case e.of == nil:
-			s.sent(to, s.cfg.Transport.Send(s.ctx, to, protoAck, e.message[1:]))
+			s.sent(to, s.links.Send(s.ctx, to, protoAck, e.message[1:]))
 		default:
 			s.gossip(e.of.topic, s.plain(e.message))
 		}
@@ -198,7 +198,7 @@ func (c *couriers) retire(to p2p.NodeID) bool {
 // direct reports whether batches go straight to each of their other owners. If one of them is hard
 // to reach, or runs the first release, they go by gossip, which costs more and finds a way around.
 func (s *Store) direct(set *ownerSet) bool {
-	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.couriers.avoid(peer) || !s.alive(peer) })
+	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.avoids(peer) || !s.alive(peer) })
 }
 
 // spread seals a delivery and sends it. Only gossip may have to wait.
@@ -230,6 +230,11 @@ func (s *Store) gossip(set *ownerSet, message []byte) {
 	if err := s.topics.publish(s.ctx, set, message); err != nil && s.ctx.Err() == nil {
 		s.log.Debug("publish failed; the batch will be pushed", "error", err)
 	}
+}
+
+// avoids reports whether a peer's batches go by gossip, because a message to it has failed and no relay is known.
+func (s *Store) avoids(peer p2p.NodeID) bool {
+	return s.couriers.avoid(peer) && s.links.Via(peer) == ""
 }
 
 func (c *couriers) avoid(peer p2p.NodeID) bool {

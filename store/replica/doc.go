@@ -14,6 +14,7 @@
 //	inbox.go        applies the batches of other owners and acknowledges them
 //	sync.go         compares version vectors and fetches exactly the missing dots
 //	trust.go        decides when a partition may be read here
+//	pause.go        stops reads after the process was paused
 //	membership.go   maintains the ring view; joins the ring
 //	stability.go    moves dots that all owners have out of the log
 //	snapshot.go     copies all rows if missing writes are no longer logged

@@ -1,5 +1,7 @@
 package replica
 
+import "time"
+
 // AbortFeeds ends the feeds to all peers, as if too many changes had gathered.
 func (s *Store) AbortFeeds() {
 	s.feeds.mu.Lock()
@@ -8,3 +10,7 @@ func (s *Store) AbortFeeds() {
 		f.abort()
 	}
 }
+
+// Paused makes the store believe that its process has just resumed after a pause. Virtual time cannot
+// stop the goroutines of one node.
+func (s *Store) Paused(pause time.Duration) { s.heartbeat.last.Add(-int64(pause)) }

@@ -16,5 +16,6 @@ const (
 	trustOldDisk        fault = "trust-old-disk"         // a restored disk keeps its old replica id
 	passChange          fault = "pass-change"            // who follows the changes is not told of the first in a look
 	skipFeed            fault = "skip-feed"              // an owner does not push the removal of a row to the nodes that cache it
+	skipRelay           fault = "skip-relay"             // owners that believe each other dead do not look for a relay
 	cacheIgnoresSession fault = "cache-ignores-session"  // a cache answers before it has the writes of the session
 )

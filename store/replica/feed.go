@@ -155,7 +155,7 @@ func (s *Store) runFeed(peer p2p.NodeID, f *feed) {
 		s.feeds.mu.Unlock()
 		if unsent {
 			ctx, cancel := context.WithTimeout(s.ctx, leaseTime)
-			_ = s.cfg.Transport.Send(ctx, peer, protoFeed, must(cbor.Marshal(part)))
+			_ = s.links.Send(ctx, peer, protoFeed, must(cbor.Marshal(part)))
 			cancel()
 		}
 		s.feeds.mu.Lock()

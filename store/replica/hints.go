@@ -88,7 +88,7 @@ func (s *Store) enlist(d *delivery, missing int) bool {
 func (s *Store) chooseHintHolders(d *delivery, missing int) []p2p.NodeID {
 	var able []p2p.NodeID
 	for _, m := range s.placement.Load().ring.View().Members() {
-		if m.State == ring.Active && m.Node != s.cfg.Self && s.cfg.Members.Alive(m.Node) && !slices.Contains(d.topic.peers, m.Node) {
+		if m.State == ring.Active && m.Node != s.cfg.Self && s.alive(m.Node) && !slices.Contains(d.topic.peers, m.Node) {
 			able = append(able, m.Node)
 		}
 	}
@@ -117,7 +117,7 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 	err := context.DeadlineExceeded
 	select {
 	case <-d.sealed:
-		_, err = s.cfg.Transport.Call(ctx, peer, protoHold, s.plain(d.message))
+		_, err = s.links.Call(ctx, peer, protoHold, s.plain(d.message))
 	case <-ctx.Done():
 	}
 	d.mu.Lock()

@@ -9,14 +9,14 @@ import (
 	"grapevine/p2p"
 )
 
-// Wire is the highest version of this package's protocols. A protocol name that does not
+// Wire is the highest version of any protocol between nodes. A protocol name that does not
 // end in a number has version 1.
-const Wire = 4
+const Wire = 5
 
 // The protocol names of this package.
 const (
 	protoBundle   = "replica/bundle/4" // one-way: messages of protoMessage, see encodeBundle
-	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied; ends in Wire, see writeProtocol
+	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied
 	protoMessage  = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners

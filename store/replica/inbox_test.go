@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"grapevine/p2p"
+	"grapevine/p2p/relay"
 )
 
 // halfReachable is a transport that cannot open a connection to one peer.
@@ -16,6 +17,8 @@ type halfReachable struct {
 	dark p2p.NodeID
 	sent chan []byte
 }
+
+func (halfReachable) Handle(string, p2p.Handler) {}
 
 func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, message []byte) error {
 	if to == t.dark {
@@ -31,7 +34,7 @@ func (t halfReachable) Send(ctx context.Context, to p2p.NodeID, _ string, messag
 func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
-		s := &Store{cfg: Config{Transport: halfReachable{dark: "dark", sent: sent}}, log: slog.New(slog.DiscardHandler)}
+		s := &Store{links: relay.New(relay.Config{Transport: halfReachable{dark: "dark", sent: sent}}), log: slog.New(slog.DiscardHandler)}
 		s.acks, s.couriers = acks{}, newCouriers()
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {

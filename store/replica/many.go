@@ -214,7 +214,7 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 		return func(store.Slot) p2p.NodeID { return "" }
 	}
 	order := slices.DeleteFunc(s.ordered(op, place.owners), func(node p2p.NodeID) bool {
-		return !s.alive(node) || slices.Contains(failed, node)
+		return !s.linked(node) || slices.Contains(failed, node)
 	})
 	now := time.Now()
 	return func(slot store.Slot) p2p.NodeID {

@@ -84,10 +84,7 @@ func (s *Store) install(v *ring.View) error {
 func (s *Store) loseTrust(previous, next *placement) {
 	for i, p := range s.partitions {
 		if next.hold[i] && !previous.hold[i] {
-			p.mu.Lock()
-			p.distrust()
-			p.since = time.Now()
-			p.mu.Unlock()
+			p.fallBehind()
 		}
 	}
 }
@@ -157,7 +154,7 @@ func (s *Store) exchangeRing(ctx context.Context, peer p2p.NodeID) error {
 	if v := s.viewNow(); v != nil {
 		request = v.Append(nil)
 	}
-	reply, err := s.cfg.Transport.Call(ctx, peer, protoRing, request)
+	reply, err := s.links.Call(ctx, peer, protoRing, request)
 	if err != nil {
 		return err
 	}
@@ -374,6 +371,20 @@ func (s *Store) Steady() bool {
 
 func (s *Store) shake() { s.shaken.Store(int64(time.Since(s.started))) }
 
-func (s *Store) alive(id p2p.NodeID) bool {
-	return id == s.cfg.Self || s.cfg.Members.Alive(id)
+// alive reports whether a node can be reached, directly or through a relay.
+func (s *Store) alive(id p2p.NodeID) bool { return id == s.cfg.Self || s.links.Reachable(id) }
+
+// linked reports whether a node can be reached without a relay. Clients' reads prefer such owners: this node
+// can relay between any two of them, so they all have the same writes within seconds.
+func (s *Store) linked(id p2p.NodeID) bool { return s.alive(id) && s.links.Via(id) == "" }
+
+// needsRoute reports whether a node is a member of the ring, which is worth reaching through a relay even
+// while it is believed dead.
+func (s *Store) needsRoute(id p2p.NodeID) bool {
+	view := s.view.Load()
+	if view == nil {
+		return false
+	}
+	m, listed := view.Member(id)
+	return listed && m.State != ring.Gone && !faulty(skipRelay)
 }

@@ -57,7 +57,11 @@ func newMetrics(r prometheus.Registerer, s *Store) *metrics {
 		defer s.outbox.mu.Unlock()
 		return float64(s.outbox.bytes)
 	})
-	r.MustRegister(m.applied, m.published, m.pushed, m.rounds, m.fetched, m.malformed, m.clockAhead, unacked,
+	failing := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Namespace: "grapevine", Subsystem: "replica", Name: "failed_links",
+		Help: "Running members that this node cannot reach directly.",
+	}, func() float64 { return float64(s.links.Failing()) })
+	r.MustRegister(failing, m.applied, m.published, m.pushed, m.rounds, m.fetched, m.malformed, m.clockAhead, unacked,
 		m.fetchedBytes, m.snapshots, m.hints, m.dropped, m.incarnations, m.shunned, m.repairs, m.waited)
 	total := func(name, help string, of func(Totals) int64) {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "grapevine", Subsystem: "replica", Name: name, Help: help},

@@ -41,7 +41,7 @@ type partition struct {
 	// doubtful reports whether the rows may differ from those of another owner although
 	// the vectors are equal (repair.go).
 	doubtful bool
-	since    time.Time // when this node began to store the partition, or started
+	since    time.Time // when this node started, or the copy last fell behind
 	// theirs has a lower bound of what each peer has on its disk, as long as it keeps
 	// that disk.
 	theirs   map[p2p.NodeID]*causal.Vector
@@ -208,6 +208,14 @@ func (p *partition) distrust() {
 	p.whole = false
 	p.trusts++
 	clear(p.covered)
+}
+
+// fallBehind distrusts a copy that may lack writes from now on.
+func (p *partition) fallBehind() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.distrust()
+	p.since = time.Now()
 }
 
 // trust returns the current generation, to be passed to cover.

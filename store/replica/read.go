@@ -57,6 +57,7 @@ func vectorOf(needs []store.Need) *causal.Vector {
 
 // serves reports whether this node may answer reads of a partition.
 func (s *Store) serves(p store.Partition) bool {
+	s.checkPause()
 	place := s.placement.Load()
 	return place != nil && place.own[p] && (s.partitions[p].ready() || faulty(serveBeforeCaughtUp))
 }

@@ -65,14 +65,18 @@ type Router interface {
 	Again() bool
 }
 
-// ordered returns the nodes in the order in which to ask them.
+// ordered returns the nodes in the order in which to ask them. Those whose link has failed come last.
 func (s *Store) ordered(op Op, nodes []p2p.NodeID) []p2p.NodeID {
 	place := s.placement.Load()
 	candidates := make([]Candidate, len(nodes))
 	for i, node := range nodes {
 		candidates[i] = Candidate{Node: node, Near: s.cfg.Zone != "" && place.ring.Zone(node) == s.cfg.Zone}
 	}
-	return s.cfg.Router.Order(op, candidates)
+	order := s.cfg.Router.Order(op, candidates)
+	if s.links.Failing() > 0 {
+		slices.SortStableFunc(order, func(a, b p2p.NodeID) int { return one(!s.linked(a)) - one(!s.linked(b)) })
+	}
+	return order
 }
 
 // Healthiest returns nodes in the order in which to ask them for data.

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
+	"grapevine/p2p/relay"
 	"grapevine/store"
 	"grapevine/store/ring"
 	"grapevine/store/rowcache"
@@ -92,6 +94,7 @@ type Store struct {
 	cfg     Config
 	log     *slog.Logger
 	engine  store.Engine
+	links   *relay.Transport // all requests and messages go through it
 	clock   *hlc.Clock
 	started time.Time
 	metrics *metrics
@@ -134,6 +137,7 @@ type Store struct {
 	commits    atomic.Uint64 // the position of local changes in cache
 	feeds      feeds
 	subscriber *subscriber
+	heartbeat  heartbeat
 
 	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
 	lastLocal   atomic.Int64 // time from the start to the last client write coordinated here
@@ -142,6 +146,7 @@ type Store struct {
 	appended    readers      // the change log has grown
 	progress    signal       // some partitions have caught up
 	ringChanged signal
+	rerouted    signal // the route to a peer has changed
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -169,18 +174,20 @@ func Open(cfg Config) (*Store, error) {
 	if err := s.reindex(); err != nil {
 		return nil, err
 	}
+	s.links = relay.New(relay.Config{Transport: cfg.Transport, Members: cfg.Members, Wanted: s.needsRoute, Changed: s.rerouted.raise, Log: cfg.Log})
 	s.metrics = newMetrics(cfg.Metrics, s)
 	s.outbox = newOutbox(uint64(s.clock.Now()))
 	s.register()
 	var err error
 	if s.ringGossip, err = cfg.Broadcaster.Join(ringTopic, s.receiveRing); err != nil {
+		_ = s.links.Close() // it never fails
 		return nil, fmt.Errorf("replica: %w", err)
 	}
 	if err := s.loadView(); err != nil {
 		_ = s.Close() // the first error counts
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	for _, run := range []func(){s.runApplier, s.runPublisher, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runTidy} {
+	for _, run := range []func(){s.runApplier, s.runPublisher, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runTidy, s.runHeartbeat} {
 		s.done.Go(run)
 	}
 	return s, nil
@@ -216,7 +223,7 @@ func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
 	s.topics.close()
-	return s.ringGossip.Close()
+	return errors.Join(s.links.Close(), s.ringGossip.Close())
 }
 
 // Replica returns the current incarnation of this node's disk.
@@ -227,7 +234,7 @@ func (s *Store) Replica() causal.Replica { return s.identity.now().replica }
 func (s *Store) Serving() <-chan struct{} { return s.known }
 
 func (s *Store) register() {
-	t := s.cfg.Transport
+	t := s.links
 	t.Handle(protoRing, s.guarded(s.handleRing))
 	t.Handle(protoAck, s.guarded(s.afterJoin(s.handleAck)))
 	t.Handle(protoMessage, s.guarded(s.afterJoin(s.handleMessage)))

@@ -218,7 +218,7 @@ func (s *Store) sourceOf(p store.Partition) *source {
 		return from
 	}
 	order := s.orderFor(OpRead, p)
-	if len(order) == 0 || order[0] == s.cfg.Self || !s.alive(order[0]) {
+	if len(order) == 0 || order[0] == s.cfg.Self || !s.linked(order[0]) {
 		return nil
 	}
 	from := s.subscriber.sources[order[0]]
@@ -338,7 +338,7 @@ func (s *Store) endRound(from *source, request renewRequest, reply *renewReply) 
 // reviewSubscriptions ends those of a source that are over, and restarts the others unless its feed has continued.
 func (s *Store) reviewSubscriptions(from *source, reply *renewReply, continued bool) {
 	place, now := s.placement.Load(), time.Now()
-	quick := func(node p2p.NodeID) bool { return s.alive(node) && !s.cfg.Router.Ejected(OpRead, node) }
+	quick := func(node p2p.NodeID) bool { return s.linked(node) && !s.cfg.Router.Ejected(OpRead, node) }
 	slow := !quick(from.node)
 	from.partitions = slices.DeleteFunc(from.partitions, func(p store.Partition) bool {
 		l, owners := &s.partitions[p].subscription, place.sets[p].owners

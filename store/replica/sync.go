@@ -42,8 +42,9 @@ func (s *Store) kick(k kick) {
 	}
 }
 
-// runWatch reacts when members become reachable or unreachable: waiting writes count
-// their copies again, and a new peer is synced with immediately.
+// runWatch reacts when members become reachable or unreachable. Waiting writes count their
+// copies again. A peer that has returned, or has a new route, is synced with immediately.
+// Members that are believed dead are looked for through relays.
 func (s *Store) runWatch() {
 	select {
 	case <-s.known:
@@ -52,20 +53,31 @@ func (s *Store) runWatch() {
 	}
 	updates, stop := s.cfg.Members.Updates()
 	defer stop()
-	before := map[p2p.NodeID]bool{}
+	rerouted, unsubscribe := s.rerouted.subscribe()
+	defer unsubscribe()
+	ringChanged, unsubscribe := s.ringChanged.subscribe()
+	defer unsubscribe()
+	relayed := map[p2p.NodeID]bool{} // has the reachable peers
 	for {
-		now := map[p2p.NodeID]bool{}
-		for _, p := range s.peers() {
-			now[p] = true
-			if !before[p] {
+		for _, m := range s.placement.Load().ring.View().Members() {
+			wasRelayed, was := relayed[m.Node]
+			isRelayed, is := s.links.Via(m.Node) != "", m.Node != s.cfg.Self && s.alive(m.Node)
+			if is && (!was || isRelayed && !wasRelayed) {
 				s.shake()
-				s.kickSync(p)
+				s.kickSync(m.Node)
+			}
+			if relayed[m.Node] = isRelayed; !is {
+				delete(relayed, m.Node)
+			}
+			if !is && s.needsRoute(m.Node) {
+				s.links.Watch(m.Node)
 			}
 		}
-		before = now
 		s.outbox.recheck()
 		select {
 		case <-updates:
+		case <-rerouted:
+		case <-ringChanged:
 		case <-s.ctx.Done():
 			return
 		}
@@ -89,7 +101,9 @@ func (y *syncing) begin(peer p2p.NodeID, k kick) bool {
 		y.busy, y.again, y.silent = map[p2p.NodeID]bool{}, map[p2p.NodeID]kick{}, map[p2p.NodeID]time.Time{}
 	}
 	if y.busy[peer] {
-		y.again[peer] = k
+		if queued, is := y.again[peer]; !is || len(queued.partitions) > 0 { // a whole round includes any partitions
+			y.again[peer] = k
+		}
 		return false
 	}
 	y.busy[peer] = true
@@ -145,6 +159,7 @@ func (s *Store) runSync() {
 			if peers := s.peers(); len(peers) > 0 {
 				turn++
 				s.syncWith(peers[turn%len(peers)], kick{})
+				s.syncAroundUnreachable(peers[turn%len(peers)])
 			}
 		case k := <-s.kicks:
 			for _, p := range s.peers() {
@@ -158,6 +173,27 @@ func (s *Store) runSync() {
 			return
 		}
 		timer.Stop()
+	}
+}
+
+// syncAroundUnreachable compares the partitions that have an unreachable owner with their other owners, except
+// one. The writes of the unreachable owner arrive only that way, and must not wait for a peer's turn.
+func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
+	place := s.placement.Load()
+	unreachable := func(owner p2p.NodeID) bool { return !s.alive(owner) }
+	if !slices.ContainsFunc(place.owners, unreachable) {
+		return
+	}
+	for _, peer := range place.owners {
+		if peer == except || unreachable(peer) {
+			continue
+		}
+		ps := slices.DeleteFunc(place.shared(peer), func(p store.Partition) bool {
+			return !s.partitions[p].ready() || !slices.ContainsFunc(place.sets[p].owners, unreachable)
+		})
+		if len(ps) > 0 {
+			s.syncWith(peer, kick{partitions: ps})
+		}
 	}
 }
 
@@ -175,7 +211,7 @@ func (s *Store) syncPause(last time.Time) time.Duration {
 func (s *Store) peers() []p2p.NodeID {
 	var out []p2p.NodeID
 	for _, m := range s.placement.Load().ring.View().Members() {
-		if m.Node != s.cfg.Self && s.cfg.Members.Alive(m.Node) {
+		if m.Node != s.cfg.Self && s.alive(m.Node) {
 			out = append(out, m.Node)
 		}
 	}
@@ -199,7 +235,7 @@ func (s *Store) syncWith(peer p2p.NodeID, k kick) {
 
 func (s *Store) syncOnce(peer p2p.NodeID, ps []store.Partition) error {
 	if len(ps) > 0 {
-		return s.reconcile(peer, ps)
+		return s.reconcileAll(peer, ps)
 	}
 	s.metrics.rounds.Inc()
 	return s.round(peer)
@@ -240,12 +276,8 @@ func (s *Store) round(peer p2p.NodeID) error {
 		s.noteEqual(peer, shared[i:i+1], digests[i:i+1])
 		s.noteCovered(peer, shared[i:i+1], trusts[i:i+1], reply.Incomplete)
 	}
-	for len(differing) > 0 {
-		n := min(len(differing), vectorChunk)
-		if err := s.reconcile(peer, differing[:n]); err != nil {
-			return err
-		}
-		differing = differing[n:]
+	if err := s.reconcileAll(peer, differing); err != nil {
+		return err
 	}
 	return s.handOver(peer, place)
 }
@@ -271,6 +303,16 @@ func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
 	}
 	for ps := range slices.Chunk(owed, vectorChunk) {
 		if _, err := s.exchangeVectors(s.ctx, peer, ps); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// reconcileAll is reconcile for any number of partitions.
+func (s *Store) reconcileAll(peer p2p.NodeID, ps []store.Partition) error {
+	for chunk := range slices.Chunk(ps, vectorChunk) {
+		if err := s.reconcile(peer, chunk); err != nil {
 			return err
 		}
 	}

@@ -70,7 +70,7 @@ func (s *Store) isCovered(p *partition, set *ownerSet, own bool) bool {
 	for _, o := range set.owners {
 		if p.covered[o] {
 			met++
-		} else if s.cfg.Members.Alive(o) && !s.syncing.silentFor(o, now, patience) {
+		} else if s.alive(o) && !s.syncing.silentFor(o, now, patience) {
 			return false
 		}
 	}

@@ -35,7 +35,7 @@ func (s *Store) call(ctx context.Context, to p2p.NodeID, protocol string, in, ou
 	if err != nil {
 		return err
 	}
-	reply, err := s.cfg.Transport.Call(ctx, to, protocol, request)
+	reply, err := s.links.Call(ctx, to, protocol, request)
 	if err != nil {
 		return localError(err)
 	}
@@ -48,7 +48,7 @@ func (s *Store) call(ctx context.Context, to p2p.NodeID, protocol string, in, ou
 // handle registers a handler of CBOR requests. It returns store.ErrUnavailable until this
 // node knows the ring.
 func handle[In, Out any](s *Store, protocol string, h func(context.Context, p2p.NodeID, In) (Out, error)) {
-	s.cfg.Transport.Handle(protocol, s.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+	s.links.Handle(protocol, s.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if s.placement.Load() == nil {
 			return nil, wireError(store.ErrUnavailable)
 		}

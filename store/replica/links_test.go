@@ -1,0 +1,147 @@
+package replica_test
+
+import (
+	"errors"
+	"strconv"
+	"testing"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/p2p/simnet"
+	"grapevine/store"
+)
+
+// linkFailures are the ways in which a link fails.
+var linkFailures = map[string]func(*simnet.Network, p2p.NodeID, p2p.NodeID){
+	"refused":  (*simnet.Network).Cut,
+	"silent":   (*simnet.Network).Sever,
+	"outbound": (*simnet.Network).CutOneWay,
+	"inbound":  func(n *simnet.Network, a, b p2p.NodeID) { n.CutOneWay(b, a) },
+}
+
+func TestADeletionReachesAnOwnerThatIsCutOffFromTheOthersThroughOtherNodes(t *testing.T) {
+	t.Parallel()
+	for name, fail := range linkFailures {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+				fail(c.net, owners[0], owners[1])
+				fail(c.net, owners[0], owners[2])
+				ctx, _ := session(1, "")
+				c.write(ctx, owners[1], remove(k))
+				for range 12 {
+					_, _ = cache.read("", k)
+					time.Sleep(250 * time.Millisecond)
+				}
+				for _, n := range c.running() {
+					keeper{c, n.id}.shows("", k, "")
+				}
+			})
+		})
+	}
+}
+
+func TestWritesToAllOwnersAreQuickAndCompleteWhileALinkIsCut(t *testing.T) {
+	t.Parallel()
+	for name, fail := range linkFailures {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+				fail(c.net, owners[0], owners[1])
+				time.Sleep(10 * time.Second)
+				for i := range 60 {
+					w, began := put(k, strconv.Itoa(i)), time.Now()
+					w.Serial = i%4 > 1
+					if c.write(everywhere(), owners[i%2], w); time.Since(began) > 50*time.Millisecond {
+						t.Fatalf("write %d took %v", i, time.Since(began))
+					}
+					for _, node := range append(owners, cache.node) {
+						keeper{c, node}.shows("", k, strconv.Itoa(i))
+					}
+					time.Sleep(700 * time.Millisecond)
+				}
+			})
+		})
+	}
+}
+
+func TestAWriteDoesNotWaitForALivingOwnerThatNobodyReaches(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		c.net.Sever(id(0), id(1))
+		c.net.Sever(id(0), id(2))
+		time.Sleep(10 * time.Second)
+		began := time.Now()
+		receipt, err := c.on(id(1)).Write(everywhere(), put(key(1, "k"), "v"))
+		if took := time.Since(began); !errors.Is(err, store.ErrDurability) || receipt.Copies != 2 || took > 50*time.Millisecond {
+			t.Errorf("%+v, %v after %v", receipt, err, took)
+		}
+		c.net.Heal()
+		c.settle()
+		c.write(everywhere(), id(1), put(key(1, "k"), "w"))
+	})
+}
+
+func TestTheLastWritesOfACrashedCoordinatorReachTheOtherOwnersWithinSeconds(t *testing.T) {
+	t.Parallel()
+	simulateBits(t, 4, 12, lan, func(c *cluster) {
+		for range 4 {
+			k, owners, _ := c.away()
+			c.write(everywhere(), owners[0], put(k, "v"))
+			c.net.Sever(owners[0], owners[2])
+			c.write(c.t.Context(), owners[0], remove(k))
+			c.crash(owners[0])
+			time.Sleep(3 * time.Second)
+			keeper{c, owners[2]}.shows("", k, "")
+			c.net.Heal()
+			c.start(owners[0])
+			c.settle()
+		}
+	})
+}
+
+func TestAnOwnerThatWasPausedCatchesUpBeforeItServes(t *testing.T) {
+	t.Parallel()
+	simulate(t, 5, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		paused := keeper{c, owners[0]}
+		c.write(everywhere(), owners[1], put(k, "v"))
+		paused.keeps("", k, "v")
+		c.net.Pause(paused.node)
+		time.Sleep(3 * time.Second)
+		c.write(c.t.Context(), owners[1], remove(k))
+		time.Sleep(10 * time.Second)
+		c.net.Resume(paused.node)
+		c.on(paused.node).Paused(13 * time.Second)
+		paused.shows("", k, "")
+		time.Sleep(time.Second)
+		if !c.on(paused.node).Current(brief(""), k.Slot) {
+			t.Error("it has not caught up")
+		}
+	})
+}
+
+func TestASingleNodeServesAtOnceAfterAPause(t *testing.T) {
+	t.Parallel()
+	simulate(t, 1, lan, func(c *cluster) {
+		c.on(id(0)).Paused(time.Hour)
+		if !c.on(id(0)).Current(brief(""), 1) {
+			t.Error("it waits for nobody")
+		}
+	})
+}
+
+func TestAnOwnerWithAFullDiskStopsServingWhatItCannotCatchUpWith(t *testing.T) {
+	t.Parallel()
+	simulate(t, 3, lan, func(c *cluster) {
+		k := key(1, "k")
+		c.write(everywhere(), id(0), put(k, "v"))
+		c.net.Partition([]p2p.NodeID{id(0), id(1)}, []p2p.NodeID{id(2)})
+		c.write(c.t.Context(), id(0), remove(k))
+		time.Sleep(15 * time.Second) // beyond what is pushed
+		c.nodes[id(2)].db.Fill(true)
+		c.net.Heal()
+		time.Sleep(time.Second)
+		keeper{c, id(2)}.shows("", k, "")
+	})
+}
