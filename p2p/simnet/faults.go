@@ -80,6 +80,14 @@ func (n *Network) cut(from, to p2p.NodeID) {
 	}
 }
 
+// Connected reports whether traffic passes between a and b in both directions.
+func (n *Network) Connected(a, b p2p.NodeID) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	there, back := n.link(a, b), n.link(b, a)
+	return !there.cut && !back.cut && there.severed.IsZero()
+}
+
 // Heal ends all cuts.
 func (n *Network) Heal() { n.change(n.heal) }
 

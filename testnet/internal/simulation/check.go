@@ -26,13 +26,7 @@ func (w *world) quiet(a Act) { time.Sleep(time.Duration(max(a.N, 0)) * time.Seco
 // settled, and compares it with what was promised.
 func (w *world) check(Act) {
 	w.heal(Act{})
-	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: healedDelay})
-	defer func() { w.net.SetAll(w.options.Conditions()) }()
-	for _, p := range w.peers {
-		p.disk.Fill(false)
-		p.blocks.Fill(false)
-		p.disk.Slow(0)
-	}
+	defer w.speedUp()()
 	w.restartAll()
 	w.awaitClients()
 	if w.trace.failed() != nil {
@@ -72,6 +66,18 @@ func (w *world) check(Act) {
 	w.ledger.secure(disks)
 	w.faults.atCheck = w.faults.weight.Load()
 	w.crowd.Journal.Add(people.Entry{Act: people.Settled, Copies: disks})
+}
+
+// speedUp frees all disks and makes them and all links quick. It returns the function that restores the
+// schedule's network conditions.
+func (w *world) speedUp() (restore func()) {
+	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: healedDelay})
+	for _, p := range w.peers {
+		p.disk.Fill(false)
+		p.blocks.Fill(false)
+		p.disk.Slow(0)
+	}
+	return func() { w.net.SetAll(w.options.Conditions()) }
 }
 
 // awaitClients waits until all clients have finished their queued calls.

@@ -62,6 +62,9 @@ var kinds = map[string]kind{
 
 	"cut":         {4, "cuts", "", (*maker).several, (*maker).two, (*world).cut},
 	"cut-one-way": {4, "one-way cuts", "", (*maker).several, (*maker).two, (*world).cutOneWay},
+	"sever":       {4, "silent cuts", "", (*maker).several, (*maker).two, (*world).sever},
+	"cut-from":    {3, "bridges", "peers", (*maker).several, (*maker).cutFrom, (*world).cutFrom},
+	"spread":      {2, "bridges", "", (*maker).several, (*maker).row, (*world).spread},
 	"partition":   {2, "partitions", "side", (*maker).several, (*maker).side, (*world).partition},
 	"heal":        {2, "", "", (*maker).several, func(*maker, *Act) {}, (*world).heal},
 	"slow-link":   {3, "slow links", "milliseconds", (*maker).several, (*maker).slowLink, (*world).slowLink},
@@ -126,6 +129,7 @@ func (m *maker) rollBack(a *Act) { a.Node, a.N = m.fall(), 1+m.rng.IntN(30) }
 func (m *maker) slowDisk(a *Act) { a.Node, a.N = m.node(), m.rng.IntN(3)*m.rng.IntN(200) }
 func (m *maker) skew(a *Act)     { a.Node, a.N = m.node(), m.rng.IntN(2*mostSkew+1)-mostSkew }
 func (m *maker) side(a *Act)     { a.N = 1 + m.rng.IntN(1<<maxNodes-2) }
+func (m *maker) cutFrom(a *Act)  { a.Node = m.node(); m.side(a) }
 func (m *maker) reweigh(a *Act)  { a.Node, a.N = m.running(), 50*(1+m.rng.IntN(4)) }
 
 func (m *maker) slowLink(a *Act)  { m.two(a); a.N = 50 + m.rng.IntN(2000) }

@@ -17,6 +17,22 @@ func (w *world) cutOneWay(a Act) {
 	w.net.CutOneWay(w.id(a.Node), w.id(a.Peer))
 }
 
+// sever drops all traffic between two nodes silently. Both go on believing each other alive.
+func (w *world) sever(a Act) {
+	w.faulty = true
+	w.net.Sever(w.id(a.Node), w.id(a.Peer))
+}
+
+// cutFrom cuts a node off from those whose bits are set in N. The other nodes reach both sides.
+func (w *world) cutFrom(a Act) {
+	w.faulty = true
+	for n := 1; n <= maxNodes; n++ {
+		if a.N>>(n-1)&1 == 1 {
+			w.net.Cut(w.id(a.Node), w.id(n))
+		}
+	}
+}
+
 func (w *world) pause(a Act) {
 	w.faulty = true
 	w.net.Pause(w.id(a.Node))

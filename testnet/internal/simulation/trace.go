@@ -29,6 +29,7 @@ const (
 	SessionMonotonic    = "session-monotonic"     // a session's reads include its writes
 	ReadsCaughtUp       = "reads-caught-up"       // no replica that lacks writes answers a read
 	CachesCurrent       = "caches-current"        // after its lease, no cache serves a row that has changed
+	DeletionsSpread     = "deletions-spread"      // a node that reaches an owner with a deletion soon stops serving the row
 	BlocksEqual         = "blocks-equal"          // all owners hold the blocks that files use
 	FilesReferred       = "files-referred"        // files go with the objects that have them
 	CopiesRestored      = "copies-restored"       // every partition has all its copies

@@ -119,6 +119,11 @@ var shown = map[string]simulation.Schedule{
 		[]simulation.Act{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
 		writeAndRead(),
 	)...),
+	// Node 1 is cut off from two others, and the rest reach both sides.
+	"skip-relay": onNodes(5, slices.Concat(
+		putAll(1), []simulation.Act{{Kind: "cut-from", Node: 1, N: 0b110, After: time.Second}}, eachRow("spread", 2, 2)[:3],
+		[]simulation.Act{{Kind: "heal"}, {Kind: "cut-from", Node: 1, N: 0b11000}}, eachRow("spread", 4, 2)[3:6],
+	)...),
 	// The home node has a slow disk, and another node serves a write.
 	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Act {
 		return []simulation.Act{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
