@@ -150,7 +150,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}
-	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Subscriptions: n.store, Now: n.deps.Now})
+	timelines, err := timeline.New(timeline.Config{Rows: n.store, Posts: texts, Current: n.store.Current, Subscriptions: n.store})
 	if err != nil {
 		return fmt.Errorf("timelines: %w", err)
 	}

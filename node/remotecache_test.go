@@ -66,7 +66,7 @@ func TestCachesOfOtherNodesRowsShowEveryChange(t *testing.T) {
 			{"a follower", func() error { return w.as("mia", 0).Follow(ctx, "me", "@ada") }},
 		} {
 			w.done(change.do())
-			time.Sleep(6 * time.Second) // counts may be five seconds old
+			time.Sleep(time.Second) // a lease
 			want := shown(0, "?consistency=quorum")
 			if want == before {
 				w.t.Errorf("%s changes nothing", change.name)

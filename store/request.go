@@ -112,6 +112,9 @@ func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
 // AllowsSubscriptions reports whether Subscriptions are good enough for a request, which may be nil.
 func (r *Request) AllowsSubscriptions() bool { return r != nil && r.Brief && r.Consistency == One }
 
+// AllowsStale reports whether a request, which may be nil, may be given values that expire by age.
+func (r *Request) AllowsStale() bool { return r == nil || r.Consistency == One }
+
 // Began returns the time of its first call, by a clock of the store.
 func (r *Request) Began(now uint64) uint64 {
 	if r.began.Load() == 0 {

@@ -29,11 +29,12 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 	if len(ms) == 0 {
 		block.If = store.IfAbsent
 	}
-	if err = s.change(ctx, append(ms, block)...); errors.Is(err, store.ErrExists) {
+	if err = s.changeEverywhere(ctx, append(ms, block)...); errors.Is(err, store.ErrExists) {
 		return nil
 	}
 	if err == nil {
-		s.tell(ctx, store.Mutation{Key: schema.BlockedBy(id, user), Op: store.Put, If: store.IfAbsent})
+		// A new version of the row, so that an Unblock which is still running leaves it.
+		s.tell(ctx, store.Mutation{Key: schema.BlockedBy(id, user), Op: store.Put})
 	}
 	return err
 }
@@ -55,31 +56,45 @@ func (s *Service) tell(ctx context.Context, reverse store.Mutation) {
 // Unblock removes the block of another by the user of a ref, who must be who. It restores
 // nothing that the block ended, and does nothing if there is no block.
 func (s *Service) Unblock(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.set(ctx, who, ref, other, schema.Block, store.Remove)
+	id, err := s.pair(ctx, who, ref, other, "other")
+	if err != nil {
+		return err
+	}
+	reverse := store.Mutation{Key: schema.BlockedBy(id, who.User), Op: store.Remove}
+	if row, err := s.rows.Get(ctx, reverse.Key); err == nil { // otherwise fan-out removes it
+		for _, b := range row.Births {
+			reverse.Ends = append(reverse.Ends, b.Dot)
+		}
+	}
+	err = s.changeEverywhere(ctx, store.Mutation{Key: schema.Block(who.User, id), Op: store.Remove})
+	if err == nil && len(reverse.Ends) > 0 {
+		s.tell(ctx, reverse)
+	}
+	return err
 }
 
 // Mute keeps another's posts from the timelines of the user of a ref, who must be
 // who. The other is not told.
 func (s *Service) Mute(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.set(ctx, who, ref, other, schema.Mute, store.Put)
+	return s.setMute(ctx, who, ref, other, store.Put)
 }
 
 // Unmute removes a mute. It does nothing if there is none.
 func (s *Service) Unmute(ctx context.Context, who social.Identity, ref, other string) error {
-	return s.set(ctx, who, ref, other, schema.Mute, store.Remove)
+	return s.setMute(ctx, who, ref, other, store.Remove)
 }
 
-// set puts or removes a row between the user of a ref, who must be who, and another.
-func (s *Service) set(ctx context.Context, who social.Identity, ref, other string, key func(user, other string) store.Key, op store.Op) error {
+// setMute puts or removes the mute of another by the user of a ref, who must be who.
+func (s *Service) setMute(ctx context.Context, who social.Identity, ref, other string, op store.Op) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
 		return err
 	}
-	m := store.Mutation{Key: key(who.User, id), Op: op}
+	m := store.Mutation{Key: schema.Mute(who.User, id), Op: op}
 	if op == store.Put {
 		m.If = store.IfAbsent
 	}
-	if err = s.change(ctx, m); errors.Is(err, store.ErrExists) {
+	if err = s.changeEverywhere(ctx, m); errors.Is(err, store.ErrExists) {
 		return nil
 	}
 	return err

@@ -44,10 +44,9 @@ const (
 // Counts returns the numbers of followers, accounts followed and friends of a user, without
 // suspended accounts.
 func (s *Service) Counts(ctx context.Context, user string) (social.RelationCounts, error) {
-	slot := schema.User(user).Slot
-	version := cache.Version(ctx, s.subscriptions, slot, countedFamilies...)
-	current := version != 0 || s.current(ctx, slot)
-	if c, ok := s.counts.Get(user); ok && (c.cheap() && current && c.version == version || !c.cheap() && s.now().Sub(c.at) < costLife) {
+	version, current := cache.Track(ctx, s.current, s.subscriptions, schema.User(user).Slot, countedFamilies...)
+	recent := func(c counted) bool { return store.RequestOf(ctx).AllowsStale() && s.now().Sub(c.at) < costLife }
+	if c, ok := s.counts.Get(user); ok && (c.cheap() && current && c.version == version || !c.cheap() && recent(c)) {
 		return c.RelationCounts, nil
 	}
 	drops := s.counts.Drops(user)

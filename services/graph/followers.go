@@ -3,7 +3,6 @@ package graph
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -58,8 +57,8 @@ func (s *Service) turnAway(ctx context.Context, who social.Identity, ref, other 
 
 // overrule removes a row of another account with its reverse index row, and writes further rows of that account.
 func (s *Service) overrule(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
-	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: append(further, removal)}); err != nil {
-		return fmt.Errorf("write relation %s: %w", removal.Key.Sort, err)
+	if err := s.changeEverywhere(ctx, append(further, removal)...); err != nil {
+		return err
 	}
 	_, reverse, _ := schema.Pair(removal.Key)
 	s.tell(ctx, store.Mutation{Key: reverse, Op: store.Remove})

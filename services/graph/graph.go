@@ -188,6 +188,14 @@ func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {
 	return nil
 }
 
+// changeEverywhere is change for rows that decide who sees whom. It returns once no node serves the old ones.
+func (s *Service) changeEverywhere(ctx context.Context, ms ...store.Mutation) error {
+	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
+		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
+	}
+	return nil
+}
+
 // between reads rows that describe the relation of two accounts.
 func (s *Service) between(ctx context.Context, keys ...store.Key) ([]crdt.Row, error) {
 	rows, err := s.rows.GetMany(ctx, keys)

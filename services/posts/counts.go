@@ -13,11 +13,12 @@ import (
 )
 
 // Likes, reposts and replies are counted in the post's slot. Counts up to countSmall stay cached until
-// one changes. Larger counts would be recomputed after each of many likes, so they may be up to countAge old,
-// as may those of whose changes this node is not told.
+// one changes. Larger counts would be recomputed after each of many likes, so they may be up to countAge old.
+// Streams cannot use subscriptions, and share small counts of other nodes' posts for streamCountAge.
 const (
-	countAge   = 5 * time.Second
-	countSmall = 1000
+	countSmall     = 1000
+	countAge       = 5 * time.Second
+	streamCountAge = time.Second
 )
 
 // counted is a cached count.
@@ -25,9 +26,10 @@ type counted struct {
 	social.PostCounts
 	hidden int // replies that are not public, and rows of hidden accounts
 	at     time.Time
-	// version is that of the rows, if they are remote. The cache does not compare it, since large
-	// counts are good for countAge whatever it is.
+	// version is that of the rows, if tracked: this node learns of their changes. The cache does not
+	// compare it, since large counts are good for countAge whatever it is.
 	version uint64
+	tracked bool
 }
 
 func (c counted) small() bool { return max(c.Likes, c.Reposts, c.Replies, c.hidden) <= countSmall }
@@ -93,22 +95,29 @@ func (s *Service) counts(ctx context.Context, posts []*view) ([]counted, error) 
 
 // fresh reports whether cached counts may be served.
 func (s *Service) fresh(ctx context.Context, slot store.Slot, c counted, now time.Time) bool {
-	if c.small() && s.current(ctx, slot) {
-		return c.version == 0
+	r := store.RequestOf(ctx)
+	if !c.small() {
+		return r.AllowsStale() && now.Sub(c.at) < countAge
 	}
-	if version := cache.Version(ctx, s.subscriptions, slot, countedKinds[:]...); c.small() && version != 0 {
-		return c.version == version
+	if version, tracked := s.countVersion(ctx, slot); tracked {
+		return c.tracked && c.version == version
 	}
-	return now.Sub(c.at) < countAge
+	return r.AllowsStale() && !r.AllowsSubscriptions() && now.Sub(c.at) < streamCountAge
+}
+
+// countVersion returns the version of the counted rows of a slot, and whether this node learns of their changes.
+func (s *Service) countVersion(ctx context.Context, slot store.Slot) (version uint64, tracked bool) {
+	return cache.Track(ctx, s.current, s.subscriptions, slot, countedKinds[:]...)
 }
 
 // count computes and caches the counts of the posts at the indexes in wanted.
 func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []counted, now time.Time) error {
-	drops, versions := make([]uint64, len(wanted)), make([]uint64, len(wanted))
+	drops, versions, tracked := make([]uint64, len(wanted)), make([]uint64, len(wanted)), make([]bool, len(wanted))
 	ranges := make([]store.Range, 0, len(countedKinds)*len(wanted))
 	for n, i := range wanted {
 		id := posts[i].post.ID
-		drops[n], versions[n] = s.tallies.Drops(id), cache.Version(ctx, s.subscriptions, posts[i].slot, countedKinds[:]...)
+		drops[n] = s.tallies.Drops(id)
+		versions[n], tracked[n] = s.countVersion(ctx, posts[i].slot)
 		for _, family := range countedKinds {
 			ranges = append(ranges, schema.Of(family, id, "", false, social.MaxCount))
 		}
@@ -123,7 +132,7 @@ func (s *Service) count(ctx context.Context, posts []*view, wanted []int, all []
 			return err
 		}
 		all[i] = tally(rows, now)
-		all[i].version = versions[n]
+		all[i].version, all[i].tracked = versions[n], tracked[n]
 		s.tallies.Put(posts[i].post.ID, all[i], drops[n])
 	}
 	return nil

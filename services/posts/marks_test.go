@@ -164,6 +164,11 @@ func TestALargeCountGrowsOldAndASmallOneNever(t *testing.T) {
 	want(1001) // still the old count
 	f.at.Add((5 * time.Second).Milliseconds())
 	want(1005)
+	like(1005, 1006)
+	quorum := store.WithRequest(t.Context(), &store.Request{Consistency: store.Quorum})
+	if got, err := f.View(quorum, f.bob, p.ID); err != nil || got.Counts.Likes != 1006 {
+		t.Errorf("a quorum read finds %+v, %v", got, err)
+	}
 }
 
 // TestCountsAndMarksOfOthersPartitionsAreReadAnew: this node is not notified of changes
@@ -185,7 +190,7 @@ func TestCountsOfPartitionsThatAreNotOwnedGrowOldAndMarksAreReadAnew(t *testing.
 	if got := remote.shown(t, f.bob, p.ID); got.Counts.Likes != 0 || !got.Viewer.Liked {
 		t.Errorf("at once %+v %+v", got.Counts, got.Viewer)
 	}
-	now = now.Add(5 * time.Second)
+	now = now.Add(time.Second)
 	if got := remote.shown(t, f.bob, p.ID); got.Counts.Likes != 1 {
 		t.Errorf("later %+v", got.Counts)
 	}

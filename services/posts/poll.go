@@ -113,7 +113,7 @@ func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []r
 
 func (s *Service) result(ctx context.Context, post string) (result, error) {
 	current := s.current(ctx, schema.Post(post).Slot)
-	if r, ok := s.results.Get(post); ok && (r.Voters <= countSmall && current || r.Voters > countSmall && s.now().Sub(r.at) < countAge) {
+	if r, ok := s.results.Get(post); ok && (r.Voters <= countSmall && current || r.Voters > countSmall && store.RequestOf(ctx).AllowsStale() && s.now().Sub(r.at) < countAge) {
 		return r, nil
 	}
 	at, drops := s.now(), s.results.Drops(post)

@@ -78,5 +78,8 @@ func (s *Service) takeBack(ctx context.Context, who social.Identity, original st
 			ms = append(ms, schema.PostRemoval(who.User, id)...)
 		}
 	}
-	return s.mark(ctx, ms...)
+	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
+		return fmt.Errorf("remove repost of %s: %w", original, err)
+	}
+	return nil
 }

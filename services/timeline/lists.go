@@ -23,7 +23,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, list string, f 
 	}
 	f.Context = social.InHome
 	return s.page(ctx, who, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
-		lists, err := s.byAuthors(ctx, who.User, members, after, older, limit)
+		lists, err := s.byAuthors(ctx, members, after, older, limit)
 		if err != nil {
 			return nil, err
 		}

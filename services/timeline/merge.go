@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"grapevine/services/platform/cache"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -21,20 +21,14 @@ const (
 	maxMerged = 1000
 	// headPosts is how many of an author's newest posts are cached.
 	headPosts = 128
-	// headAge is the maximum age of cached posts if another node owns the author's slot:
-	// this node is not told of changes there.
-	headAge = 2 * time.Second
 	// flight bounds the authors that one page reads concurrently.
 	flight = 16
 )
 
-// authorHead is the newest posts of an author. Told says that this node is told of all
-// changes to them; otherwise they expire.
+// authorHead is the newest posts of an author, and the version of their rows.
 type authorHead struct {
 	head
-	slot store.Slot
-	told bool
-	at   time.Time
+	version uint64
 }
 
 // home returns entries of a home timeline: those that fan-out wrote, and the posts of
@@ -48,7 +42,7 @@ func (s *Service) home(ctx context.Context, reader, after string, older bool, li
 	if err != nil || len(authors) == 0 {
 		return ids, err
 	}
-	lists, err := s.byAuthors(ctx, reader, authors, after, older, limit)
+	lists, err := s.byAuthors(ctx, authors, after, older, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +62,7 @@ func (s *Service) withTags(ctx context.Context, who social.Identity, ids []strin
 	for i, tag := range tags {
 		sources[i] = tagMark + tag
 	}
-	lists, err := s.byAuthors(ctx, who.User, sources, after, older, limit)
+	lists, err := s.byAuthors(ctx, sources, after, older, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -133,12 +127,17 @@ func (s *Service) readMerged(ctx context.Context, reader string) ([]string, erro
 // byAuthors returns, for each author, the posts that follow after, as a scan would. It
 // leaves out authors whose owners cannot be reached: their posts could not be shown
 // either.
-func (s *Service) byAuthors(ctx context.Context, viewer string, authors []string, after string, older bool, limit int) ([][]string, error) {
+func (s *Service) byAuthors(ctx context.Context, authors []string, after string, older bool, limit int) ([][]string, error) {
+	if s.subscriptions != nil {
+		for _, author := range authors {
+			s.subscriptions.Expect(ctx, newestOf(author).Slot)
+		}
+	}
 	lists := make([][]string, len(authors))
 	group, within := errgroup.WithContext(ctx)
 	group.SetLimit(flight)
 	for i, author := range authors {
-		h, known := s.known(ctx, viewer, author)
+		h, known := s.known(ctx, author)
 		if known {
 			var ok bool
 			if lists[i], ok = h.page(after, older, limit); ok {
@@ -156,30 +155,33 @@ func (s *Service) byAuthors(ctx context.Context, viewer string, authors []string
 	return lists, group.Wait()
 }
 
-// known returns an author's newest posts from the cache. Requests for a majority, and
-// authors who read their own posts, never get stale ones.
-func (s *Service) known(ctx context.Context, viewer, author string) (authorHead, bool) {
+// newestOf selects the posts of an author or a hashtag that are cached.
+func newestOf(source string) store.Range { return postsOf(source, "", true, headPosts) }
+
+// headVersion returns the version of an author's newest posts, and whether this node learns of their changes.
+func (s *Service) headVersion(ctx context.Context, author string) (version uint64, tracked bool) {
+	newest := newestOf(author)
+	return cache.Track(ctx, s.current, s.subscriptions, newest.Slot, newest.Family)
+}
+
+// known returns an author's newest posts from the cache.
+func (s *Service) known(ctx context.Context, author string) (head, bool) {
+	version, tracked := s.headVersion(ctx, author)
 	h, ok := s.caches.authors.Get(author)
-	if !ok || h.told && s.current(ctx, h.slot) {
-		return h, ok
-	}
-	r := store.RequestOf(ctx)
-	asks := r != nil && r.Consistency != store.One || viewer == author
-	return h, !asks && s.now().Sub(h.at) < headAge
+	return h.head, ok && tracked && h.version == version
 }
 
 // byAuthor reads posts of an author. If learn is set, it first reads the newest ones and
-// caches them for all readers.
+// caches them for all readers, provided that this node learns of their changes.
 func (s *Service) byAuthor(ctx context.Context, author string, learn bool, after string, older bool, limit int) ([]string, error) {
-	if learn {
-		newest := postsOf(author, "", true, headPosts)
-		drops, told, now := s.caches.authors.Drops(author), s.current(ctx, newest.Slot), s.now()
-		ids, err := s.scan(ctx, newest)
+	drops := s.caches.authors.Drops(author)
+	if version, tracked := s.headVersion(ctx, author); learn && tracked {
+		ids, err := s.scan(ctx, newestOf(author))
 		if err != nil {
 			return nil, err
 		}
 		h := head{ids, headPosts}
-		s.caches.authors.Put(author, authorHead{h, newest.Slot, told, now}, drops)
+		s.caches.authors.Put(author, authorHead{h, version}, drops)
 		if ids, ok := h.page(after, older, limit); ok {
 			return ids, nil
 		}

@@ -156,38 +156,26 @@ func TestAnAuthorOutOfReachIsLeftOutAndTheRestShown(t *testing.T) {
 	}
 }
 
-// TestPostsOfAnAuthorElsewhereAreAsOldAsIsSaidAndNoOlder: this node is not told of
-// changes in a slot that it does not own.
-func TestPostsOfAnAuthorElsewhereAreAsOldAsIsSaidAndNoOlder(t *testing.T) {
+func TestMergedPostsAreCachedOnlyWhileThisNodeLearnsOfTheirChanges(t *testing.T) {
 	t.Parallel()
-	now, here := time.UnixMilli(10_000), false
+	here := false
 	f := fixture{rows: servicetest.New(nil), posts: shown{}, reader: social.Identity{User: social.NewID(1, time.UnixMilli(1))}}
 	var err error
 	f.Service, err = timeline.New(timeline.Config{
-		Rows: f.rows, Posts: f.posts, Now: func() time.Time { return now },
+		Rows: f.rows, Posts: f.posts,
 		Current: func(context.Context, store.Slot) bool { return here },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	author := f.merging(t, 7)
-	f.post(t, author, 1000)
-	sees := func(ctx context.Context, want int) {
-		t.Helper()
-		if p, err := f.Home(ctx, f.reader, everything, social.Cut{}); err != nil || len(p.Items) != want {
-			t.Errorf("%d posts, %v, want %d", len(p.Items), err, want)
+	for i, owned := range []bool{false, false, true, false} { // nothing invalidates the cache here
+		here = owned
+		f.post(t, author, 1000+i)
+		if p, err := f.Home(t.Context(), f.reader, everything, social.Cut{}); err != nil || len(p.Items) != i+1 {
+			t.Errorf("%d posts, %v, want %d", len(p.Items), err, i+1)
 		}
 	}
-	sees(t.Context(), 1)
-	f.post(t, author, 1001)
-	sees(t.Context(), 1)
-	sees(store.WithRequest(t.Context(), &store.Request{Consistency: store.Quorum}), 2)
-	f.post(t, author, 1002)
-	now = now.Add(2 * time.Second)
-	sees(t.Context(), 3)
-	f.post(t, author, 1003)
-	now, here = now.Add(2*time.Second), true // what was read before is not kept for good
-	sees(t.Context(), 4)
 }
 
 func TestAListShowsWhatItsMembersPostToItsOwner(t *testing.T) {

@@ -9,7 +9,6 @@ package timeline
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -39,13 +38,11 @@ type Config struct {
 	// session there, so that Invalidate was called for every change. Nil means never;
 	// then nothing is cached.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Subscriptions, which may be nil, lets the homes of other slots be cached too.
+	// Subscriptions, which may be nil, lets homes and authors in other slots be cached too.
 	Subscriptions store.Subscriptions
 	// CacheBytes bounds each of the caches, of the newest home entries and of the
 	// newest posts of authors that are merged. 0 means 16 MiB.
 	CacheBytes uint64
-	// Now is the wall clock. Nil means time.Now.
-	Now func() time.Time
 }
 
 // Service makes timelines. It is safe for concurrent use.
@@ -53,7 +50,6 @@ type Service struct {
 	rows          store.Rows
 	posts         Posts
 	current       func(context.Context, store.Slot) bool
-	now           func() time.Time
 	caches        caches
 	subscriptions store.Subscriptions // may be nil
 }
@@ -68,16 +64,13 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	if cfg.Now == nil {
-		cfg.Now = time.Now
-	}
 	kept, err := newCaches(cfg.CacheBytes)
 	if err != nil {
 		return nil, fmt.Errorf("create timeline caches: %w", err)
 	}
 	kept.homes.Subscribe(cfg.Subscriptions, schema.FamilyHome)
 	kept.merged.Subscribe(cfg.Subscriptions, schema.FamilyMerged, schema.FamilyFollowing)
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, current: cfg.Current, now: cfg.Now, caches: kept, subscriptions: cfg.Subscriptions}, nil
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, current: cfg.Current, caches: kept, subscriptions: cfg.Subscriptions}, nil
 }
 
 // Home lists the posts of the accounts that who follows, who's own, and the public posts

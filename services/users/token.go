@@ -149,12 +149,8 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	if err != nil || !s.now().Before(t.Expires) {
 		return social.Identity{}, errBadToken
 	}
-	current, changes := s.current(ctx, t.slot), uint64(0)
-	if !current {
-		changes = cache.Version(ctx, s.subscriptions, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
-		current = changes != 0
-	}
-	changes += s.tokens.count(t.slot).Load() // after Version, which may wait for changes to arrive
+	changes, current := cache.Track(ctx, s.current, s.subscriptions, t.slot, schema.FamilyUser, schema.FamilyCredential, schema.FamilyRevoked)
+	changes += s.tokens.count(t.slot).Load() // after Track, which may wait for changes to arrive
 	if current && t.goodAt.Load() == changes+1 {
 		return t.Identity, nil
 	}

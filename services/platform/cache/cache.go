@@ -68,13 +68,17 @@ func (c *Cache[V]) Subscribed(ctx context.Context, slot store.Slot) bool {
 	return c.subscriptions != nil && c.subscriptions.Subscribed(ctx, slot)
 }
 
-// Version returns the version of some families in a remote slot, for values that are kept outside
-// a Cache. It is 0 if there is no subscription to the slot, or subscriptions is nil.
-func Version(ctx context.Context, subscriptions store.Subscriptions, slot store.Slot, families ...store.Family) uint64 {
-	if subscriptions == nil || !subscriptions.Subscribed(ctx, slot) {
-		return 0
+// Track reports whether this node learns of the changes of some families in a slot, because it is current
+// there or subscribed to it, and returns their version. A value that is made from these rows afterwards is
+// valid while both results are the same. Subscriptions may be nil.
+func Track(ctx context.Context, current func(context.Context, store.Slot) bool, subscriptions store.Subscriptions, slot store.Slot, families ...store.Family) (version uint64, tracked bool) {
+	if current(ctx, slot) {
+		return 0, true
 	}
-	return subscriptions.Version(slot, families...)
+	if subscriptions == nil || !subscriptions.Subscribed(ctx, slot) {
+		return 0, false
+	}
+	return subscriptions.Version(slot, families...), true
 }
 
 // Expect prepares for Subscribed, without waiting.

@@ -62,7 +62,7 @@ func WriteEverywhere(ctx context.Context, rows store.Rows, w store.Write) error 
 	if errors.Is(err, store.ErrDurability) && wanted != store.All && receipt.Copies >= wanted {
 		err = nil
 	}
-	if err == nil || errors.Is(err, store.ErrDurability) {
+	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
 		asked.Record(receipt)
 	}
 	return err
