@@ -119,11 +119,7 @@ var shown = map[string]simulation.Schedule{
 		[]simulation.Act{{Kind: "read", Node: 2, Session: 2, Row: 1, After: time.Second}},
 		writeAndRead(),
 	)...),
-	// Node 1 is cut off from two others, and the rest reach both sides.
-	"skip-relay": onNodes(5, slices.Concat(
-		putAll(1), []simulation.Act{{Kind: "cut-from", Node: 1, N: 0b110, After: time.Second}}, eachRow("spread", 2, 2)[:3],
-		[]simulation.Act{{Kind: "heal"}, {Kind: "cut-from", Node: 1, N: 0b11000}}, eachRow("spread", 4, 2)[3:6],
-	)...),
+	"skip-relay": onNodes(5, cutFromEachPair()...),
 	// The home node has a slow disk, and another node serves a write.
 	"forget-session": inEveryOrder(func(home, second, _ int) []simulation.Act {
 		return []simulation.Act{{Kind: "slow-disk", Node: home, N: 200}, {Kind: "app-rename", Node: second, Peer: second}}
@@ -185,6 +181,18 @@ func putAll(session int) (acts []simulation.Act) {
 func eachRow(kind string, node, session int) (acts []simulation.Act) {
 	for row := 1; row <= 9; row++ {
 		acts = append(acts, simulation.Act{Kind: kind, Node: node, Session: session, Row: row, After: 50 * time.Millisecond})
+	}
+	return acts
+}
+
+// cutFromEachPair returns acts that cut node 1 off from each pair of the four others in turn, and remove a
+// row of each partition through that pair. The remaining nodes reach both sides.
+func cutFromEachPair() (acts []simulation.Act) {
+	for a := 2; a <= 5; a++ {
+		for b := a + 1; b <= 5; b++ {
+			acts = slices.Concat(acts, []simulation.Act{{Kind: "heal"}}, putAll(1),
+				[]simulation.Act{{Kind: "cut-from", Node: 1, N: 1<<(a-1) | 1<<(b-1), After: time.Second}}, eachRow("spread", a, 2)[:3])
+		}
 	}
 	return acts
 }
