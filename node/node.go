@@ -60,9 +60,6 @@ const (
 	// lastCall is how long a node that drains serves who is connected after it has stopped
 	// to accept connections.
 	lastCall = time.Second
-	// settleTime bounds how long a node that knows the ring waits to catch up before it
-	// announces itself as ready. Until it has caught up, other owners answer for it.
-	settleTime = 10 * time.Second
 	// leaveTime bounds the announcement to the others that the node stops.
 	leaveTime = 2 * time.Second
 )
@@ -178,7 +175,6 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("previews: %w", err)
 	}
-	n.startOperator(metrics, texts)
 	inbox := notify.New(notify.Config{Rows: n.store, Posts: texts, Users: accounts, Relations: relations, Screen: rules.Screen, Mixed: mixed, Upgrading: n.upgrading, Now: n.deps.Now})
 	kept := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
@@ -208,7 +204,9 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	publisher := &publishing.Service{
 		Posts: texts, Scheduler: later, Moderation: moderators, Channels: inbox, Media: uploads, Limit: publishing.NewLimit(n.cfg.PostsPerMinute),
 	}
-	finder, trending := n.startSearch(metrics, texts, accounts, relations), n.startTrends(metrics)
+	finder, indexer := n.startSearch(metrics, texts, accounts, relations)
+	trending, counter := n.startTrends(metrics)
+	n.startOperator(metrics, texts, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	talks := conversations.New(n.store, texts, accounts)
 	figures, census := n.startInsights()
 	api := httpapi.Config{
@@ -303,10 +301,10 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 }
 
 // startOperator starts to answer operators, and the other nodes that are asked by them.
-func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service) {
+func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service, indexed func(store.Partition) bool) {
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: texts,
-		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat,
+		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Founds: n.mayFound(), Edge: n.cfg.Edge, Settings: n.cfg.Common(), Admin: n.deps.Admin,
 		History:   n.deps.History,
 		Problems:  n.problems(n.startBackups(metrics)),
@@ -520,31 +518,4 @@ func (n *Node) answer(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")
 	}
 	n.handler.ServeHTTP(w, r)
-}
-
-// announceReady calls OnReady once the node has caught up, or after settleTime.
-func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
-	select {
-	case <-n.store.Serving():
-	case <-ctx.Done():
-		return
-	}
-	n.warnOfOverruled(n.store.Ring().Cluster())
-	patience := time.NewTimer(settleTime)
-	defer patience.Stop()
-	poll := time.NewTicker(20 * time.Millisecond)
-	defer poll.Stop()
-	for waiting := true; waiting && !n.Active(); {
-		select {
-		case <-poll.C:
-		case <-patience.C:
-			waiting = false
-		case <-ctx.Done():
-			return
-		}
-	}
-	n.log.Info("serving", "http", ready.HTTP, "p2p", ready.P2P, "gossip", ready.Gossip, "id", ready.ID)
-	if n.cfg.OnReady != nil {
-		n.cfg.OnReady(ready)
-	}
 }

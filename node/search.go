@@ -23,8 +23,8 @@ const (
 	protoSearchEarlier = "node/search"
 )
 
-// startSearch starts the indexer and returns the service that searches all nodes.
-func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, users search.Users, relations search.Relations) *search.Service {
+// startSearch starts the indexer and returns it with the service that searches all nodes.
+func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, users search.Users, relations search.Relations) (*search.Service, *search.Indexer) {
 	engine := n.deps.Index
 	if engine == nil {
 		engine = new(text.Memory)
@@ -43,8 +43,8 @@ func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, us
 	n.deps.Transport.Handle(protoSearchEarlier, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return indexer.AnswerEarlier(ctx, request)
 	})
-	n.parts.add("the search index", n.onceServing(indexer.Run))
-	return search.New(search.ServiceConfig{Posts: posts, Users: users, Relations: relations, Nodes: (*searched)(n), Metrics: metrics})
+	n.parts.add("the search index", n.onceActive(indexer.Run))
+	return search.New(search.ServiceConfig{Posts: posts, Users: users, Relations: relations, Nodes: (*searched)(n), Metrics: metrics}), indexer
 }
 
 func (n *Node) partitions() int {

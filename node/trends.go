@@ -16,8 +16,8 @@ import (
 const protoTrends = "node/trends"
 
 // startTrends starts counting hashtags, and returns the service that combines the counts
-// of all nodes.
-func (n *Node) startTrends(metrics prometheus.Registerer) *trends.Service {
+// of all nodes, and this node's counter.
+func (n *Node) startTrends(metrics prometheus.Registerer) (*trends.Service, *trends.Counter) {
 	counter := trends.NewCounter(trends.CounterConfig{
 		Log: n.store, Rows: n.store, Partitions: n.partitions,
 		Posts: func(wanted []store.Partition, before string, limit int) ([]store.Entry, error) {
@@ -30,8 +30,8 @@ func (n *Node) startTrends(metrics prometheus.Registerer) *trends.Service {
 	n.deps.Transport.Handle(protoTrends, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return counter.Answer(ctx, request)
 	})
-	n.parts.add("trend counting", n.onceServing(counter.Run))
-	return trends.New(counted{(*searched)(n)})
+	n.parts.add("trend counting", n.onceActive(counter.Run))
+	return trends.New(counted{(*searched)(n)}), counter
 }
 
 // counted implements trends.Nodes. Partitions are dealt out as for a search.

@@ -175,7 +175,7 @@ func (s *Service) judge(h *client.Health, down []absence, unserved int) {
 		}
 	}
 	if r := h.Readiness; !r.Ready && !slices.Contains([]string{founding, leaving, left, draining}, r.Reason) {
-		worse(client.HealthDegraded, client.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn()})
+		worse(client.HealthDegraded, client.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn(r.Reason)})
 	}
 	if s.cfg.Edge && h.RingState != "" {
 		worse(client.HealthDegraded, client.HealthProblem{
@@ -229,7 +229,10 @@ func (s *Service) unjoined() bool {
 }
 
 // wayIn returns what to do about a node that is not ready.
-func (s *Service) wayIn() string {
+func (s *Service) wayIn(reason string) string {
+	if reason == indexing {
+		return "wait; if this persists, look for errors of the search index in the node's log"
+	}
 	if !s.unjoined() {
 		return "wait; if this persists, check that the --join nodes are running and reachable"
 	}

@@ -40,6 +40,8 @@ type Config struct {
 	// Draining and Stopping report whether the node is about to stop, and whether it has
 	// stopped to serve.
 	Draining, Stopping func() bool
+	// Indexed reports whether this node answers searches and trends for a partition.
+	Indexed func(store.Partition) bool
 	// Heat counts the writes that the node coordinates.
 	Heat *Heat
 
@@ -89,6 +91,7 @@ type Service struct {
 	cfg          Config
 	links        *links
 	peerProgress *peerProgress
+	indexes      indexWait
 	statuses     statuses
 	past         *history.History
 	load         atomic.Pointer[client.LoadEstimate] // nil before the first estimate
@@ -97,11 +100,12 @@ type Service struct {
 // New returns a Service, and answers those of other nodes from now on.
 func New(cfg Config) *Service {
 	s := &Service{
-		cfg: cfg, peerProgress: newPeerProgress(cfg.Transport),
-		links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statuses: statuses{turn: make(chan struct{}, 1)},
+		cfg: cfg, links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statuses: statuses{turn: make(chan struct{}, 1)},
 	}
+	s.peerProgress, s.indexes.peers = newPeerProgress(s.askCaughtUp), newPeerProgress(s.askIndexed)
 	cfg.Metrics.MustRegister(nodeMetrics{s}, loadMetrics{s})
 	cfg.Transport.Handle(protoCaughtUp, s.answerCaughtUp)
+	cfg.Transport.Handle(protoIndexed, s.answerIndexed)
 	cfg.Transport.Handle(protoClock, s.answerClock)
 	cfg.Transport.Handle(protoHeld, s.answerHeld)
 	cfg.Transport.Handle(protoReport, s.answerReport)

@@ -31,8 +31,7 @@ const (
 	caughtUpPeers = 16
 )
 
-// partitionSet has a bit set for each partition that a node owns and has caught up
-// with.
+// partitionSet has a bit for each partition.
 type partitionSet []byte
 
 func (s partitionSet) has(p store.Partition) bool {
@@ -41,14 +40,14 @@ func (s partitionSet) has(p store.Partition) bool {
 
 // peerProgress fetches the standings of peers on demand.
 type peerProgress struct {
-	transport p2p.Transport
-	turn      chan struct{} // a lock for the fields below
-	asked     time.Time     // when the last round began, by the monotonic clock
-	known     map[p2p.NodeID]partitionSet
+	call  func(context.Context, p2p.NodeID) ([]byte, error) // returns a partitionSet
+	turn  chan struct{}                                     // a lock for the fields below
+	asked time.Time                                         // when the last round began, by the monotonic clock
+	known map[p2p.NodeID]partitionSet
 }
 
-func newPeerProgress(t p2p.Transport) *peerProgress {
-	return &peerProgress{transport: t, turn: make(chan struct{}, 1)}
+func newPeerProgress(call func(context.Context, p2p.NodeID) ([]byte, error)) *peerProgress {
+	return &peerProgress{call: call, turn: make(chan struct{}, 1)}
 }
 
 // of returns the standings of peers, nil for those that do not answer. An answer is never
@@ -82,7 +81,7 @@ func (s *peerProgress) ask(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
 	for _, id := range peers {
 		all.Go(func() error {
 			var answer partitionSet
-			if reply, err := s.transport.Call(ctx, id, protoCaughtUp, nil); err == nil {
+			if reply, err := s.call(ctx, id); err == nil {
 				answer = append(partitionSet{}, reply...)
 			}
 			mu.Lock()
@@ -95,13 +94,17 @@ func (s *peerProgress) ask(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
 	return out
 }
 
+func (s *Service) askCaughtUp(ctx context.Context, peer p2p.NodeID) ([]byte, error) {
+	return s.cfg.Transport.Call(ctx, peer, protoCaughtUp, nil)
+}
+
 // answerCaughtUp is the handler of protoCaughtUp.
 func (s *Service) answerCaughtUp(context.Context, p2p.NodeID, []byte) ([]byte, error) {
 	if s.cfg.Draining() {
 		return nil, &p2p.RemoteError{Code: "unavailable", Message: draining}
 	}
 	if s.cfg.Edge { // others must not ask their peers here, who would ask them
-		if ready, reason := s.ready(); !ready {
+		if ready, reason := s.storeReady(); !ready {
 			return nil, &p2p.RemoteError{Code: "unavailable", Message: reason}
 		}
 	}
@@ -145,11 +148,22 @@ const (
 
 	cutOff = "this edge node cannot reach any storage node; check that the --join nodes are running"
 
+	indexing = "the node is waiting for the search index and trends to be built"
+
 	draining = "the node is draining before it stops; try another node"
 )
 
-// ready reports whether the node serves, and the reason if not.
+// ready reports whether every route works on this node, and the reason if not.
 func (s *Service) ready() (bool, string) {
+	ready, reason := s.storeReady()
+	if ready && !s.Indexed() {
+		return false, indexing
+	}
+	return ready, reason
+}
+
+// storeReady reports whether the node serves reads and writes, and the reason if not.
+func (s *Service) storeReady() (bool, string) {
 	switch {
 	case s.cfg.Draining():
 		return false, draining

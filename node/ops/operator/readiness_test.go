@@ -31,7 +31,7 @@ func (c *counting) Call(ctx context.Context, to p2p.NodeID, _ string, _ []byte) 
 func TestProbesShareTheirQuestionsToPeersAndGetNoStaleAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := &counting{answers: map[p2p.NodeID][]byte{"full": {0xff}, "new": nil}}
-		s := newPeerProgress(net)
+		s := newPeerProgress((&Service{cfg: Config{Transport: net}}).askCaughtUp)
 		peers := []p2p.NodeID{"full", "new", "silent"}
 		began := time.Now()
 		var probes sync.WaitGroup

@@ -1,0 +1,66 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"grapevine/node/config"
+	"grapevine/services/platform/logtail"
+)
+
+const (
+	// settleTime bounds how long a node that knows the ring waits to catch up before it
+	// announces itself as ready. Until it has caught up, other owners answer for it.
+	settleTime = 10 * time.Second
+	// readyPoll is the interval at which a starting node checks what it waits for.
+	readyPoll = 20 * time.Millisecond
+)
+
+// announceReady calls OnReady once the node has caught up, or after settleTime, and search and
+// trends work.
+func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
+	select {
+	case <-n.store.Serving():
+	case <-ctx.Done():
+		return
+	}
+	n.warnOfOverruled(n.store.Ring().Cluster())
+	n.awaitActive(ctx, settleTime)
+	pollUntil(ctx, n.operator.Indexed)
+	if ctx.Err() != nil {
+		return
+	}
+	n.log.Info("serving", "http", ready.HTTP, "p2p", ready.P2P, "gossip", ready.Gossip, "id", ready.ID)
+	if n.cfg.OnReady != nil {
+		n.cfg.OnReady(ready)
+	}
+}
+
+// onceActive is onceServing for a part that looks for partitions to index when it starts, and then
+// once per logtail.Beat. Started just before the node has caught up, it would keep the node from
+// being ready for a whole beat.
+func (n *Node) onceActive(run func(context.Context)) func() error {
+	return n.onceServing(func(ctx context.Context) {
+		n.awaitActive(ctx, logtail.Beat)
+		run(ctx)
+	})
+}
+
+// awaitActive waits until the node is active, for at most limit.
+func (n *Node) awaitActive(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	pollUntil(ctx, n.Active)
+}
+
+// pollUntil waits until a condition holds or ctx ends.
+func pollUntil(ctx context.Context, holds func() bool) {
+	poll := time.NewTicker(readyPoll)
+	defer poll.Stop()
+	for ctx.Err() == nil && !holds() {
+		select {
+		case <-poll.C:
+		case <-ctx.Done():
+		}
+	}
+}
