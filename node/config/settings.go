@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,20 +15,26 @@ import (
 type Setting struct {
 	Name   string `json:"name"`   // of the flag, without its dashes, and in the file
 	Value  string `json:"value"`  // in force; lists are joined by commas
-	Source string `json:"source"` // default, flag, GRAPEVINE_NAME, or FILE:LINE
+	Source string `json:"source"` // default, flag, GRAPEVINE_NAME, FILE:LINE, or cluster
 	Help   string `json:"help"`
 }
 
 // Settings returns all settings in the order of Config's fields, each with where its
-// value came from. No setting is a secret itself: secrets are read from files that
-// settings name.
+// value came from. Secrets are read from files that settings name; a password that was
+// put into a URL by mistake is masked.
 func (c Config) Settings() []Setting {
 	var out []Setting
 	for _, f := range table() {
-		out = append(out, Setting{f.name, f.text(c), c.origins[f.name].String(), f.help})
+		out = append(out, Setting{f.name, masked(f.text(c)), c.origins[f.name].String(), f.help})
 	}
 	return out
 }
+
+// urlPassword matches a URL from the end of its scheme to the end of its password.
+var urlPassword = regexp.MustCompile(`(://[^:/]*:).*@`)
+
+// masked hides the password of a URL.
+func masked(value string) string { return urlPassword.ReplaceAllString(value, "${1}********@") }
 
 // common lists the settings that either all nodes of a cluster should have or none, since
 // a client may reach any node.

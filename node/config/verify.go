@@ -89,7 +89,7 @@ func (v *verifier) service() {
 		v.check("dns-name", verifyDomain(c.DNSName))
 	}
 	v.backups()
-	v.wrong(!isWebAddress(c.OTLPEndpoint), "otlp-endpoint", "%q must be a URL such as http://127.0.0.1:4318, without a user", c.OTLPEndpoint)
+	v.wrong(!isWebAddress(c.OTLPEndpoint), "otlp-endpoint", "%q must be a URL such as http://127.0.0.1:4318, without a user", masked(c.OTLPEndpoint))
 	_, known := levels[c.LogLevel]
 	v.wrong(!known, "log-level", "%q must be debug, info, warn or error", c.LogLevel)
 	v.wrong(c.LogFormat != "text" && c.LogFormat != "json", "log-format", "%q must be text or json", c.LogFormat)
@@ -97,7 +97,7 @@ func (v *verifier) service() {
 
 func (v *verifier) mail() {
 	c := v.config
-	v.wrong(!isWebAddress(c.PublicURL), "public-url", "%q must be a URL such as https://social.example.org", c.PublicURL)
+	v.wrong(!isWebAddress(c.PublicURL), "public-url", "%q must be a URL such as https://social.example.org", masked(c.PublicURL))
 	if c.SMTP == "" {
 		return
 	}
