@@ -130,7 +130,11 @@ func (m *Machine) open(ctx context.Context, cfg config.Config, log *slog.Logger)
 	if err := m.serveS3(cfg); err != nil {
 		return err
 	}
-	return m.answerDNS(cfg, metrics)
+	if err := m.answerDNS(cfg, metrics); err != nil {
+		return err
+	}
+	m.keepRecord()
+	return nil
 }
 
 // answerDNS starts the DNS server if it is configured.

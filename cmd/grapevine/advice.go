@@ -22,10 +22,13 @@ func (c *console) here(do string, as operator) string {
 		secret = ""
 	}
 	return regexp.MustCompile(`\x60grapevine [^\x60]*\x60`).ReplaceAllStringFunc(do, func(command string) string {
-		command = strings.TrimSuffix(strings.Replace(command, secretPlace, secret, 1), "`")
-		if !strings.Contains(command, " --node ") {
-			command += c.asking
+		secret, asking := secret, c.asking
+		if strings.Contains(command, " --node ") {
+			asking = ""
+			if as.SecretFile == "" && as.Data != "" { // the directory is that of another node
+				secret = " --secret-file " + secretFileOf(as.Data)
+			}
 		}
-		return command + "`"
+		return strings.TrimSuffix(strings.Replace(command, secretPlace, secret, 1), "`") + asking + "`"
 	})
 }

@@ -84,9 +84,10 @@ func (v *createApplicationVerb) Run(c *console) error {
 }
 
 type revokeApplicationVerb struct {
-	operator `embed:""`
-	Key      string `arg:"" optional:"" help:"The id of a key, or the key itself."`
-	AllOf    string `placeholder:"NAME" help:"Revoke all keys created so far for this application, including unlisted ones."`
+	operator    `embed:""`
+	destructive `embed:""`
+	Key         string `arg:"" optional:"" help:"The id of a key, or the key itself."`
+	AllOf       string `placeholder:"NAME" help:"Revoke all keys created so far for this application, including unlisted ones."`
 }
 
 // Help implements kong.HelpProvider.
@@ -105,9 +106,15 @@ func (v *revokeApplicationVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	which := client.KeyRevocation{ID: v.Key, Application: v.AllOf}
-	if strings.HasPrefix(v.Key, "gvapp_") {
-		which = client.KeyRevocation{Key: v.Key}
+	which, target := client.KeyRevocation{ID: v.Key}, "application key "+v.Key
+	switch {
+	case v.AllOf != "":
+		which, target = client.KeyRevocation{Application: v.AllOf}, "all keys of application "+v.AllOf
+	case strings.HasPrefix(v.Key, "gvapp_"): // a secret, which is not printed
+		which, target = client.KeyRevocation{Key: v.Key}, "the application key that ends in "+short(v.Key)
+	}
+	if err := v.confirm(c, "revoke %s", target); err != nil {
+		return err
 	}
 	page, err := api.RevokeApplicationKeys(c.ctx, which)
 	if status := client.StatusOf(err); status == http.StatusNotFound || status == http.StatusUnprocessableEntity {

@@ -56,6 +56,8 @@ type backupVerb struct {
 // Help implements kong.HelpProvider.
 func (backupVerb) Help() string { return backupVerbs{}.Help() }
 
+func (v backupVerb) onOneNode() bool { return v.ThisNode }
+
 func (v *backupVerb) Run(c *console) error {
 	api, err := v.client(c)
 	if err != nil {
@@ -301,7 +303,8 @@ func (c *console) progress(what string) client.Progress {
 }
 
 type restoreVerb struct {
-	operator `embed:""`
+	operator    `embed:""`
+	destructive `embed:""`
 
 	File  string `arg:"" help:"The backup file, s3://BUCKET/NAME, or - for standard input."`
 	Force bool   `help:"Restore into a cluster that is not empty, to continue an interrupted restore. This brings back data deleted since the backup."`
@@ -312,7 +315,7 @@ func (restoreVerb) Help() string {
 	return `The new cluster can have any number of nodes. The whole file is checked before anything is written.
 
   grapevine node --data new --secret-file old-secret
-  grapevine restore monday.gvb --secret-file old-secret
+  grapevine restore monday.gvb --data new
 
 With the old cluster's secret, users stay logged in. If a restore is interrupted, run it again
 with --force. Never use --force on a cluster in use: it brings back data deleted since the backup.`
@@ -328,6 +331,15 @@ func (v *restoreVerb) Run(c *console) error {
 		return err
 	}
 	defer f.Close()
+	if v.Force {
+		ring, err := api.Ring(c.ctx)
+		if err != nil {
+			return c.asked(err)
+		}
+		if err := v.confirm(c, "restore %s into cluster %s, which brings back data deleted since the backup", v.File, ring.Cluster); err != nil {
+			return err
+		}
+	}
 	summary, err := api.RestoreAll(c.ctx, f, v.Force, c.progress("rows"))
 	if err != nil {
 		return v.failed(c, err)

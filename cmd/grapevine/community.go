@@ -190,8 +190,9 @@ func (v *filterVerb) Run(c *console, called *kong.Context) error {
 }
 
 type endRuleVerb struct {
-	staff `embed:""`
-	ID    string `arg:"" help:"Its id, from grapevine community."`
+	staff       `embed:""`
+	destructive `embed:""`
+	ID          string `arg:"" help:"Its id, from grapevine community."`
 }
 
 // Help implements kong.HelpProvider.
@@ -204,9 +205,12 @@ func (endRuleVerb) Help() string {
 
 func (v *endRuleVerb) Run(c *console, called *kong.Context) error {
 	return v.do(c, func(as *client.Client) error {
-		end := as.EndInvite
+		end, action := as.EndInvite, "revoke invitation"
 		if called.Selected().Name == "allow" {
-			end = as.RemoveFilter
+			end, action = as.RemoveFilter, "remove filter"
+		}
+		if err := v.confirm(c, "%s %s", action, v.ID); err != nil {
+			return err
 		}
 		if err := end(c.ctx, v.ID); err != nil {
 			return err

@@ -1,8 +1,14 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"slices"
 
+	"github.com/alecthomas/kong"
+
+	"grapevine/node"
 	"grapevine/node/config"
 )
 
@@ -18,17 +24,30 @@ type configPrintVerb struct {
 
 // Help implements kong.HelpProvider.
 func (configPrintVerb) Help() string {
-	return `Pass the same flags and environment as to grapevine node. A flag overrides the environment, which
-overrides the --config file. Errors are listed, with exit code 2. Secrets are never
-printed.
+	return `With --data alone, it shows the settings of the node that is running in that directory.
 
-  grapevine config print --config /etc/grapevine.yaml
-  GRAPEVINE_ZONE=rack1 grapevine config print --data d`
+With --config or other settings, or if no node is running there, it shows what grapevine node would
+start with. A flag overrides the environment, which overrides the --config file. Errors are listed,
+with exit code 2. Secrets are never printed.
+
+  grapevine config print --data /var/lib/grapevine
+  grapevine config print --config /etc/grapevine.yaml --data d`
 }
 
-func (v *configPrintVerb) Run(c *console) error {
+func (v *configPrintVerb) Run(c *console, called *kong.Context) error {
 	cfg, wrong := v.Settings.load()
 	all := cfg.Settings()
+	if cfg.Data != "" && !previews(called) {
+		record, err := node.ReadRecord(cfg.Data)
+		switch {
+		case record.Running:
+			all, wrong = record.Settings, nil
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			return &hinted{err, "check the path, and run this as the user that the node runs as"}
+		default:
+			fmt.Fprintf(c.err, "No node of this version is running in %s. These are the settings that one would start with.\n", cfg.Data)
+		}
+	}
 	t := head("setting", "value", "from", "what it is")
 	for _, s := range all {
 		t.add(s.Name, orDash(s.Value), s.Source, brief(s.Help))
@@ -40,6 +59,14 @@ func (v *configPrintVerb) Run(c *console) error {
 		return usage{wrong}
 	}
 	return nil
+}
+
+// previews reports whether the command line has settings to try out, besides those with which all
+// commands find a node and its secret.
+func previews(called *kong.Context) bool {
+	return slices.ContainsFunc(called.Path, func(p *kong.Path) bool {
+		return p.Flag != nil && slices.Contains(called.Selected().Flags, p.Flag) && p.Flag.Name != "data" && p.Flag.Name != "secret-file"
+	})
 }
 
 // briefLength is the maximum length of a help text in the table, in characters.

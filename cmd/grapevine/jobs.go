@@ -162,8 +162,9 @@ func (v *retryJobVerb) Run(c *console) error {
 }
 
 type deleteJobVerb struct {
-	owner `embed:""`
-	ID    string `arg:"" help:"The id of the job, from grapevine jobs list."`
+	owner       `embed:""`
+	destructive `embed:""`
+	ID          string `arg:"" help:"The id of the job, from grapevine jobs list."`
 }
 
 // Help implements kong.HelpProvider.
@@ -176,6 +177,9 @@ func (deleteJobVerb) Help() string {
 func (v *deleteJobVerb) Run(c *console) error {
 	c, err := v.within(c)
 	if err != nil {
+		return err
+	}
+	if err := v.confirm(c, "delete job %s", v.ID); err != nil {
 		return err
 	}
 	if err := c.client.DeleteJob(c.ctx, v.ID); err != nil {

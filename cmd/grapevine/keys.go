@@ -75,8 +75,9 @@ func (v *createKeyVerb) Run(c *console) error {
 }
 
 type revokeKeyVerb struct {
-	owner     `embed:""`
-	AccessKey string `arg:"" help:"The access key, from grapevine keys."`
+	owner       `embed:""`
+	destructive `embed:""`
+	AccessKey   string `arg:"" help:"The access key, from grapevine keys."`
 }
 
 // Help implements kong.HelpProvider.
@@ -89,6 +90,9 @@ func (revokeKeyVerb) Help() string {
 func (v *revokeKeyVerb) Run(c *console) error {
 	c, err := v.within(c)
 	if err != nil {
+		return err
+	}
+	if err := v.confirm(c, "revoke access key %s", v.AccessKey); err != nil {
 		return err
 	}
 	if err := c.client.RevokeAccessKey(c.ctx, v.AccessKey); err != nil {

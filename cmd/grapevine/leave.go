@@ -4,19 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
-	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/ops/health"
 )
 
 type leaveVerb struct {
-	operator `embed:""`
-	NoWait   bool          `help:"Return immediately, and let the node leave in the background."`
-	Timeout  time.Duration `default:"1h" help:"Time to wait. The node continues to leave after that. (${default})"`
+	operator    `embed:""`
+	destructive `embed:""`
+	NoWait      bool          `help:"Return immediately, and let the node leave in the background."`
+	Timeout     time.Duration `default:"1h" help:"Time to wait. The node continues to leave after that. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
@@ -25,6 +24,7 @@ func (leaveVerb) Help() string {
 The cluster keeps serving reads and writes. To preview what would move:
 
   grapevine ring plan --remove 7Qx3fK2a
+  grapevine leave --data /var/lib/grapevine
   grapevine leave --node http://10.0.0.7:7400 --secret-file secret
 
 It does not rejoin if its service is restarted; with an empty --data, the machine joins as a
@@ -33,6 +33,8 @@ new node. To remove a node that is lost, use grapevine forget.`
 
 // pollEvery is the interval at which the progress of a leaving node is polled.
 const pollEvery = 250 * time.Millisecond
+
+func (leaveVerb) onOneNode() bool { return true }
 
 func (v *leaveVerb) Run(c *console) error {
 	asked, err := v.client(c)
@@ -44,7 +46,10 @@ func (v *leaveVerb) Run(c *console) error {
 		return c.asked(err)
 	}
 	c.learn(members)
-	if err := v.misdirected(c, members); err != nil {
+	if v.Data == "" && c.given.Node == "" && c.client.Base() != defaultNode {
+		return &hinted{errors.New("a context identifies a cluster, not which of its nodes should leave"), "specify the node with --data DIR or --node URL; `grapevine peers` lists them"}
+	}
+	if err := v.confirm(c, "remove node %s from its cluster for good", nameAndID(selfOf(members))); err != nil {
 		return err
 	}
 	d, err := asked.Leave(c.ctx)
@@ -71,34 +76,12 @@ func (v *leaveVerb) Run(c *console) error {
 	return nil
 }
 
-// misdirected returns an error if the user may have meant another node than the asked
-// one: without --node, that must be the node whose directory --data names or, without
-// --data, the one at defaultNode.
-func (v *leaveVerb) misdirected(c *console, members []client.Member) error {
-	if c.given.Node != "" {
-		return nil
+// nameAndID names a member so that it cannot be mistaken for another.
+func nameAndID(m client.Member) string {
+	if m.Name == "" {
+		return short(m.ID)
 	}
-	if v.Data == "" {
-		if c.client.Base() == defaultNode {
-			return nil
-		}
-		return &hinted{errors.New("a context identifies a cluster, not which of its nodes should leave"), "specify the node with --node URL; `grapevine peers` lists them"}
-	}
-	meant, err := node.ReadID(v.Data)
-	if err != nil {
-		return nil // the directory holds only the secret
-	}
-	answers := slices.IndexFunc(members, func(m client.Member) bool { return m.Self })
-	if answers < 0 || members[answers].ID == string(meant) {
-		return nil
-	}
-	do := "specify the node that should leave with --node URL"
-	for _, m := range members {
-		if m.ID == string(meant) && m.HTTP != "" {
-			do = "to remove that node, add --node " + client.URL(m.HTTP)
-		}
-	}
-	return &hinted{fmt.Errorf("%s belongs to node %s, but the queried node is %s", v.Data, c.called(string(meant)), c.called(members[answers].ID)), do}
+	return fmt.Sprintf("%s (%s)", m.Name, short(m.ID))
 }
 
 // departing watches a node that leaves: through its own API while it runs, and through
@@ -223,8 +206,9 @@ func (d *departing) progress(h client.Health) string {
 }
 
 type forgetVerb struct {
-	operator `embed:""`
-	Member   string `arg:"" name:"node" help:"The name, id or short id of the node, from grapevine peers."`
+	operator    `embed:""`
+	destructive `embed:""`
+	Member      string `arg:"" name:"node" help:"The name, id or short id of the node, from grapevine peers."`
 }
 
 // Help implements kong.HelpProvider.
@@ -244,6 +228,19 @@ func (v *forgetVerb) Run(c *console) error {
 		return err
 	}
 	c.client = asked // it may be told more names
+	members, err := asked.Members(c.ctx)
+	if err != nil {
+		return c.asked(err)
+	}
+	target := v.Member
+	for _, m := range members {
+		if v.Member == m.ID || v.Member == short(m.ID) || v.Member == m.Name {
+			target = nameAndID(m)
+		}
+	}
+	if err := v.confirm(c, "forget node %s and the writes that only it has", target); err != nil {
+		return err
+	}
 	d, err := asked.Forget(c.ctx, v.Member)
 	switch client.StatusOf(err) {
 	case 404:

@@ -77,8 +77,9 @@ func (v *logInsVerb) Run(c *console) error {
 func minute(at time.Time) string { return at.Local().Format("2006-01-02 15:04") }
 
 type endLogInVerb struct {
-	owner `embed:""`
-	ID    string `arg:"" help:"The id of the login, from grapevine logins."`
+	owner       `embed:""`
+	destructive `embed:""`
+	ID          string `arg:"" help:"The id of the login, from grapevine logins."`
 }
 
 // Help implements kong.HelpProvider.
@@ -91,6 +92,9 @@ func (endLogInVerb) Help() string {
 func (v *endLogInVerb) Run(c *console) error {
 	c, err := v.within(c)
 	if err != nil {
+		return err
+	}
+	if err := v.confirm(c, "revoke login %s", v.ID); err != nil {
 		return err
 	}
 	if err := c.client.EndLogIn(c.ctx, v.ID); err != nil {

@@ -29,7 +29,7 @@ const (
 
 // grammar is the command line.
 type grammar struct {
-	Node    string `placeholder:"URL" help:"URL of the node to query. Defaults to the current context, or http://127.0.0.1:7400."`
+	Node    string `placeholder:"URL" help:"URL of the node to query. Defaults to the node of --data, the current context, or http://127.0.0.1:7400."`
 	CA      string `name:"ca" placeholder:"FILE" help:"PEM file of the certificate authorities to trust for https URLs. Defaults to the system's."`
 	Context string `placeholder:"NAME" help:"Use this cluster, saved with grapevine context add."`
 	Output  string `short:"o" default:"table" enum:"table,json" placeholder:"FORMAT" help:"Output format: ${enum}. (${default})"`
@@ -72,16 +72,18 @@ type grammar struct {
 
 // console holds what the verbs share: the cluster to ask, and how to print.
 type console struct {
-	ctx    context.Context
-	client *client.Client
-	given  target // by flags and environment
-	asking string // the flags that selected this cluster, each preceded by a space
-	secret string // the secret file of the context or the environment, "" for none
-	json   bool
-	colour bool
-	out    io.Writer
-	err    io.Writer
-	names  map[string]string // of the nodes by id; nil before they are first needed
+	ctx     context.Context
+	client  *client.Client
+	given   target // by flags and environment
+	named   bool   // --node or --context says which node to ask
+	asking  string // the flags that selected this cluster, each preceded by a space
+	secret  string // the secret file of the context or the environment, "" for none
+	json    bool
+	colour  bool
+	out     io.Writer
+	err     io.Writer
+	answers io.Reader         // to questions; nil without a terminal
+	names   map[string]string // of the nodes by id; nil before they are first needed
 }
 
 // hinted is an error with advice on what to do about it.
@@ -143,6 +145,9 @@ func run(args []string, out, errs io.Writer) (code int) {
 		return report(errs, err)
 	}
 	defer c.client.Close()
+	if err := direct(c, parsed); err != nil {
+		return report(errs, err)
+	}
 	return report(errs, parsed.Run(c))
 }
 
@@ -176,6 +181,7 @@ func newConsole(g grammar, out, errs io.Writer) (*console, error) {
 	}
 	return &console{
 		ctx: context.Background(), client: client.New(asked.Node, options...), given: given, asking: g.naming(), secret: cmp.Or(asked.SecretFile, os.Getenv("GRAPEVINE_SECRET_FILE")),
+		named: g.Node != "" || g.Context != "", answers: answersOf(os.Stdin, errs),
 		json: g.Output == "json", colour: coloured(out), out: out, err: errs,
 	}, nil
 }

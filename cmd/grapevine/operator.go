@@ -12,15 +12,15 @@ import (
 )
 
 // operator has the flags that name the operator token or its source. It is embedded by
-// verbs that need or accept the token.
+// verbs that need or accept the token. For --data, see direct.
 type operator struct {
 	Token      string `placeholder:"TOKEN" help:"The operator token, as printed by grapevine token. Prefer the environment variable, because other users of this machine can see flags."`
 	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret, from which the token is derived."`
-	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, which contains the secret."`
+	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine. The command uses that node and its secret."`
 }
 
 // noSecret is the advice if the secret is not found.
-const noSecret = "pass the cluster secret with --secret-file; a data directory contains it only if its node started the cluster, or if you copied it there"
+const noSecret = "pass the cluster secret with --secret-file FILE, or the data directory of a node with --data DIR"
 
 // within returns a console that sends the operator token if one is named, and reports
 // whether it does. It is for verbs that show more to the operator. If only the context
@@ -60,7 +60,7 @@ func (o operator) client(c *console) (*client.Client, error) {
 		if o.SecretFile == "" && o.Data == "" {
 			return nil, usage{errors.New("this needs the operator token: pass the secret with --secret-file FILE or a node's directory with --data DIR, or set GRAPEVINE_TOKEN")}
 		}
-		secret, err := config.Config{Data: o.Data, SecretFile: o.SecretFile}.FindSecret()
+		secret, err := findSecret(o.SecretFile, o.Data)
 		if errors.Is(err, os.ErrPermission) {
 			return nil, &hinted{err, "run this as the user that the node runs as, or set GRAPEVINE_TOKEN to the token"}
 		}
@@ -73,8 +73,8 @@ func (o operator) client(c *console) (*client.Client, error) {
 }
 
 type tokenVerb struct {
-	Data       string `placeholder:"DIR" help:"Data directory with the secret in it."`
-	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret. (DIR/secret)"`
+	Data       string `placeholder:"DIR" help:"Data directory of a node on this machine, whose secret is used."`
+	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret."`
 
 	Application string `placeholder:"NAME" help:"Print a key for this application instead, which gives access only to the change feed."`
 	PublicOnly  bool   `help:"Give access only to public data."`
@@ -101,7 +101,7 @@ func (v *tokenVerb) Run(c *console) error {
 	if v.Data == "" && v.SecretFile == "" {
 		return usage{fmt.Errorf("pass the secret with --secret-file FILE, or a node's directory with --data DIR")}
 	}
-	secret, err := config.Config{Data: v.Data, SecretFile: v.SecretFile}.FindSecret()
+	secret, err := findSecret(v.SecretFile, v.Data)
 	if err != nil {
 		return &hinted{err, noSecret}
 	}
@@ -135,6 +135,8 @@ node sync with all others immediately.
 
   grapevine repair --data /var/lib/grapevine`
 }
+
+func (repairVerb) onOneNode() bool { return true }
 
 func (v *repairVerb) Run(c *console) error {
 	asked, err := v.client(c)

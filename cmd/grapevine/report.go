@@ -52,7 +52,7 @@ func excerpt(s string) string {
 type reportsVerb struct {
 	staff `embed:""`
 	State string `default:"open" enum:"open,resolved" help:"List those in this state: ${enum}. (${default})"`
-	Limit int    `default:"100" help:"Maximum number of jobs to list. (${default})"`
+	Limit int    `default:"100" help:"Maximum number of reports to list. (${default})"`
 }
 
 // Help implements kong.HelpProvider.
@@ -93,7 +93,7 @@ func (resolveVerb) Help() string {
 }
 
 func (v *resolveVerb) Run(c *console) error {
-	return v.moderate(c, social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason})
+	return v.moderate(c, v.destructive, social.NewAction{Action: v.Action, Report: v.ID, Reason: v.Reason})
 }
 
 type postVerb struct {
@@ -111,12 +111,12 @@ func (postVerb) Help() string {
 }
 
 func (v *postVerb) Run(c *console) error {
-	return v.moderate(c, social.NewAction{Action: v.Action, Post: v.ID, Reason: v.Reason})
+	return v.moderate(c, v.destructive, social.NewAction{Action: v.Action, Post: v.ID, Reason: v.Reason})
 }
 
 type logVerb struct {
 	staff `embed:""`
-	Limit int `default:"100" help:"Maximum number of jobs to list. (${default})"`
+	Limit int `default:"100" help:"Maximum number of actions to list. (${default})"`
 }
 
 // Help implements kong.HelpProvider.

@@ -31,6 +31,8 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 		return nil
 	}
 	switch p, _ := errors.AsType[*client.Problem](err); {
+	case errors.As(err, new(*hinted)):
+		return err
 	case p == nil || p.Status >= http.StatusTooManyRequests:
 		return c.asked(err)
 	case p.Status == http.StatusUnauthorized, p.Status == http.StatusForbidden:
@@ -39,9 +41,14 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	return &hinted{err, "check the names and ids: `grapevine --help` shows the commands that list them"}
 }
 
-// moderate performs an action.
-func (s staff) moderate(c *console, n social.NewAction) error {
+// moderate performs an action. It asks first if that deletes something or logs someone out.
+func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 	return s.do(c, func(as *client.Client) error {
+		if loss := lossBy(n); loss != "" {
+			if err := d.confirm(c, "%s", loss); err != nil {
+				return err
+			}
+		}
 		a, err := as.Moderate(c.ctx, n)
 		if p, ok := errors.AsType[*client.Problem](err); ok && p.Field == "reason" {
 			return usage{errors.New("--reason " + strings.TrimPrefix(p.Detail, "reason "))}
@@ -51,6 +58,25 @@ func (s staff) moderate(c *console, n social.NewAction) error {
 		}
 		return c.show(a, logRows(a))
 	})
+}
+
+// lossBy describes an action that is destructive, and returns "" for any other.
+func lossBy(n social.NewAction) string {
+	account, post := "account "+n.User, "post "+n.Post
+	if n.Report != "" {
+		account, post = "the account of report "+n.Report, "the post of report "+n.Report
+	}
+	switch n.Action {
+	case social.ActDelete:
+		return "delete " + account + " for good"
+	case social.ActSuspend:
+		return "suspend " + account + " and end its logins"
+	case social.ActRemove:
+		return "delete " + post + " for good"
+	case social.ActDismiss:
+		return "dismiss report " + n.Report + " and discard any post that it holds"
+	}
+	return ""
 }
 
 // userVerbs act on one account.
@@ -149,9 +175,10 @@ func (v *resetVerb) Run(c *console) error {
 	})
 }
 
-// reasoned has the flag that says why a moderator acts.
+// reasoned has the flags of a moderator's action.
 type reasoned struct {
-	Reason string `placeholder:"TEXT" help:"The reason, which is shown to the user. Optional only for restore, approve and dismiss."`
+	destructive `embed:""`
+	Reason      string `placeholder:"TEXT" help:"The reason, which is shown to the user. Optional only for restore, approve and dismiss."`
 }
 
 // actVerb does what it is called.
@@ -170,5 +197,5 @@ without one, the operator.
 }
 
 func (v *actVerb) Run(c *console, called *kong.Context) error {
-	return v.moderate(c, social.NewAction{Action: social.Act(called.Selected().Name), User: v.ref(), Reason: v.Reason})
+	return v.moderate(c, v.destructive, social.NewAction{Action: social.Act(called.Selected().Name), User: v.ref(), Reason: v.Reason})
 }

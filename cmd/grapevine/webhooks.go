@@ -67,13 +67,17 @@ func (v *webhookAddVerb) Run(c *console) error {
 }
 
 type webhookRemoveVerb struct {
-	operator `embed:""`
-	ID       string `arg:"" help:"The id, from grapevine webhooks list."`
+	operator    `embed:""`
+	destructive `embed:""`
+	ID          string `arg:"" help:"The id, from grapevine webhooks list."`
 }
 
 func (v *webhookRemoveVerb) Run(c *console) error {
 	asked, err := v.client(c)
 	if err != nil {
+		return err
+	}
+	if err := v.confirm(c, "remove webhook %s", v.ID); err != nil {
 		return err
 	}
 	if err := asked.DeleteWebhook(c.ctx, v.ID); err != nil {

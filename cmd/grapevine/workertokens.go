@@ -65,8 +65,9 @@ func (v *createWorkerTokenVerb) Run(c *console) error {
 }
 
 type revokeWorkerTokenVerb struct {
-	inQueue `embed:""`
-	ID      string `arg:"" help:"The id of the token, from grapevine jobs tokens list."`
+	inQueue     `embed:""`
+	destructive `embed:""`
+	ID          string `arg:"" help:"The id of the token, from grapevine jobs tokens list."`
 }
 
 // Help implements kong.HelpProvider.
@@ -79,6 +80,9 @@ func (revokeWorkerTokenVerb) Help() string {
 func (v *revokeWorkerTokenVerb) Run(c *console) error {
 	c, err := v.within(c)
 	if err != nil {
+		return err
+	}
+	if err := v.confirm(c, "revoke worker token %s of queue %s", v.ID, v.Queue); err != nil {
 		return err
 	}
 	err = c.client.RevokeWorkerToken(c.ctx, v.Queue, v.ID)

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/alecthomas/kong"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+)
+
+// directed is a verb that takes --data to name a node. All verbs that embed operator are.
+type directed interface {
+	// direct points c at the node of --data, or fails.
+	direct(c *console, exactly bool) error
+	// onOneNode reports whether the result depends on which node of the cluster is asked.
+	onOneNode() bool
+}
+
+// direct applies --data for the verb that was called.
+func direct(c *console, called *kong.Context) error {
+	if verb, ok := called.Selected().Target.Addr().Interface().(directed); ok {
+		return verb.direct(c, verb.onOneNode())
+	}
+	return nil
+}
+
+func (operator) onOneNode() bool { return false }
+
+// direct implements directed. The node is found through its record, unless --node or --context
+// names one. Either way, the node that answers must be that of the directory or, unless exactly is
+// set, another member of its cluster.
+func (o operator) direct(c *console, exactly bool) error {
+	if o.Data == "" {
+		return nil
+	}
+	id, err := node.ReadID(o.Data)
+	if errors.Is(err, fs.ErrNotExist) {
+		// The directory may hold only the secret. The container image sets GRAPEVINE_DATA for
+		// every command, with or without a node.
+		if !exactly && (c.named || o.Data == os.Getenv("GRAPEVINE_DATA")) {
+			return nil
+		}
+		return &hinted{fmt.Errorf("%s is not the data directory of a node", o.Data), "check the path, or " + withoutData}
+	}
+	if err != nil {
+		return unreadable(err)
+	}
+	record, err := node.ReadRecord(o.Data)
+	switch {
+	case c.named, errors.Is(err, fs.ErrNotExist): // an earlier release writes no record, and may be at the usual address
+	case err != nil:
+		return unreadable(err)
+	case !record.Running:
+		return &hinted{fmt.Errorf("the node of %s is not running", o.Data), "start it; to use another node, " + withoutData}
+	default:
+		c.client = c.client.At(record.URL).With(client.WithAdmin(record.Admin))
+		c.asking += " --node " + record.URL
+	}
+	return o.verify(c, string(id), exactly || !c.named)
+}
+
+// withoutData is the advice for a command that cannot use --data.
+const withoutData = "replace --data (or GRAPEVINE_DATA) with --node URL and --secret-file FILE"
+
+// unreadable adds advice to an error of reading a data directory.
+func unreadable(err error) error {
+	return &hinted{err, "check the path and run this as the user that the node runs as, or " + withoutData}
+}
+
+// verify fails unless the asked node has this id or, unless exactly is set, is in one cluster
+// with the node that has.
+func (o operator) verify(c *console, id string, exactly bool) error {
+	const foreign = "belongs to another cluster"
+	ctx, cancel := context.WithTimeout(c.ctx, leastWait)
+	defer cancel()
+	members, err := o.perhaps(c).client.Members(ctx)
+	if client.StatusOf(err) == http.StatusUnauthorized && o == (operator{Data: o.Data}) { // it rejects the directory's secret
+		return o.mismatch(c, id, foreign)
+	}
+	if err != nil {
+		return c.asked(err)
+	}
+	c.learn(members)
+	asked := selfOf(members)
+	if asked.ID == id {
+		return nil
+	}
+	if !slices.ContainsFunc(members, func(m client.Member) bool { return m.ID == id && (m.RingState != "" || m.Edge) }) {
+		return o.mismatch(c, id, foreign)
+	}
+	if exactly {
+		return o.mismatch(c, id, "is "+c.called(asked.ID))
+	}
+	return nil
+}
+
+// mismatch returns the error for an asked node that is not the one of --data.
+func (o operator) mismatch(c *console, id, what string) error {
+	do := "add --node URL with the address of the directory's node"
+	if c.named {
+		do = "to use the directory's node, leave out --node and --context, and unset GRAPEVINE_NODE; to use the other one, replace --data with --secret-file FILE"
+	}
+	return &hinted{fmt.Errorf("%s belongs to node %s, but the node at %s %s", o.Data, c.called(id), c.client.Base(), what), do}
+}
+
+// selfOf returns the member that answered.
+func selfOf(members []client.Member) client.Member {
+	for _, m := range members {
+		if m.Self {
+			return m
+		}
+	}
+	return client.Member{}
+}
+
+// findSecret reads the secret from a file if one is named, and else from where the node of the
+// directory has it.
+func findSecret(file, data string) (config.Secret, error) {
+	if file == "" {
+		file = secretFileOf(data)
+	}
+	return config.Config{SecretFile: file}.FindSecret()
+}
+
+// secretFileOf returns the --secret-file with which the node of a directory last started, and
+// DIR/secret if it had none or the file is gone.
+func secretFileOf(data string) string {
+	if record, err := node.ReadRecord(data); err == nil && record.SecretFile != "" {
+		if _, err := os.Stat(record.SecretFile); !errors.Is(err, fs.ErrNotExist) {
+			return record.SecretFile
+		}
+	}
+	return filepath.Join(data, "secret")
+}

@@ -1,0 +1,185 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"image"
+	"image/jpeg"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node/client"
+	"grapevine/services/social"
+)
+
+// printed matches a code block, or a command with arguments in the text.
+var printed = regexp.MustCompile("(?ms)^```\\w*\n(.*?)^```$|`(grapevine \\w+ [^`]+)`")
+
+// commandsOf returns the lines of a page that run the program, in order.
+func commandsOf(t *testing.T, page string) (commands []string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range printed.FindAllStringSubmatch(string(text), -1) {
+		for line := range strings.Lines(strings.ReplaceAll(m[1], "\\\n", "") + m[2]) {
+			if line, _, _ = strings.Cut(line, " # "); strings.HasPrefix(line, "grapevine ") || strings.Contains(line, "curl ") {
+				commands = append(commands, strings.TrimSpace(line))
+			}
+		}
+	}
+	if len(commands) == 0 {
+		t.Fatalf("%s has no commands", page)
+	}
+	return commands
+}
+
+// site is a machine on which a test follows the manual.
+type site struct {
+	t   *testing.T
+	dir string
+	env []string
+}
+
+// newSite returns a site on which a command that does not find its node fails the test, instead
+// of going to the default address.
+func newSite(t *testing.T) *site {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts processes")
+	}
+	t.Parallel()
+	if _, err := exec.LookPath("curl"); err != nil {
+		t.Skip("needs curl")
+	}
+	s := &site{t: t, dir: t.TempDir()}
+	s.env = []string{"PATH=" + os.Getenv("PATH"), "XDG_CONFIG_HOME=" + s.dir} // TestMain has put the program there
+	wrong := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		t.Errorf("%s was sent to the default node", r.URL)
+	}))
+	t.Cleanup(wrong.Close)
+	s.run("grapevine context add default --node " + wrong.URL)
+	return s
+}
+
+// try runs a command in a shell.
+func (s *site) try(command string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "sh", "-c", command)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = s.dir, s.env, time.Second
+	return cmd.CombinedOutput()
+}
+
+func (s *site) run(command string) {
+	s.t.Helper()
+	if out, err := s.try(command); err != nil {
+		s.t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+}
+
+// until repeats a command until it succeeds.
+func (s *site) until(command string) {
+	s.t.Helper()
+	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) { // between two attempts
+		out, err := s.try(command)
+		if err == nil {
+			return
+		}
+		if time.Since(began) > patience {
+			s.t.Fatalf("%s: %v\n%s", command, err, out)
+		}
+	}
+}
+
+// ports matches the flags with which a node gets fixed ports.
+var ports = regexp.MustCompile(`--(http|p2p|gossip) \S+`)
+
+// start starts a small node with these flags, on free ports.
+func (s *site) start(flags string) started {
+	s.t.Helper()
+	inSite := []string{"sh", "-c", `cd "$0" && exec grapevine "$@"`, s.dir}
+	return startCommand(s.t, inSite, strings.Fields("--partition-bits 2 --drain-seconds 0 "+ports.ReplaceAllString(flags, ""))...)
+}
+
+// TestTheOperatorsCommandsWorkAsPrinted runs the commands of docs/operating.md. It stands in for
+// systemd and for the other machines, and replaces only paths, addresses and placeholders.
+func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
+	s := newSite(t)
+	first := s.start("--data web-1 --name web-1")
+	join := " --secret-file web-1/secret --join " + first.Gossip
+	s.start("--data web-2 --name web-2" + join)
+	lost := s.start("--data web-3 --name web-3" + join)
+	s.until("grapevine status --data web-1")
+	s.run("cp web-1/secret secret")
+	var last started // by a command of the page
+	for _, command := range commandsOf(t, "operating.md") {
+		data, before := "web-1", ""
+		switch {
+		case strings.Contains(command, "s3://"):
+			if why := refusal(newParser(t), strings.TrimPrefix(command, "grapevine ")); why != "" { // there is no bucket
+				t.Errorf("%s: %s", command, why)
+			}
+			continue
+		case strings.HasPrefix(command, "grapevine leave"):
+			data = "web-2"
+		case strings.HasPrefix(command, "grapevine forget"):
+			if err := lost.cmd.Process.Kill(); err != nil {
+				t.Fatal(err)
+			}
+			before = "grapevine peers --data web-1 | grep '^web-3  *NO'"
+		case strings.Contains(command, "--edge"):
+			data, before = "edge", "mkdir edge && cp secret edge"
+		}
+		if before != "" {
+			s.until(before)
+		}
+		command = strings.NewReplacer("/var/lib/grapevine", data, "DIR", data, "NAME", "web-3",
+			"FIRST:7402", first.Gossip, "127.0.0.1:7402", last.Gossip, "127.0.0.1:7400", first.HTTP).Replace(command)
+		switch flags, starts := strings.CutPrefix(command, "grapevine node "); {
+		case starts:
+			last = s.start(flags)
+		case strings.HasPrefix(command, "until "): // before a restart, which takes more than one node
+			s.start("--data web-4" + join)
+			s.run(command)
+		default:
+			s.run(command)
+		}
+	}
+}
+
+func TestTheModeratorsCommandsWorkAsPrinted(t *testing.T) {
+	s := newSite(t)
+	api := client.New(s.start("--data node").URL)
+	defer api.Close()
+	var picture bytes.Buffer
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	check(jpeg.Encode(&picture, image.NewGray(image.Rect(0, 0, 64, 64)), nil))
+	check(os.WriteFile(filepath.Join(s.dir, "tea.jpg"), picture.Bytes(), 0o600))
+	as := map[string]*client.Client{}
+	for _, name := range []string{"ada", "bob"} {
+		made, err := api.SignUp(t.Context(), client.SignUp{Username: name, Password: "correct horse"})
+		check(err)
+		as[name] = api.With(client.WithToken(made.Session.Token))
+	}
+	post, err := as["bob"].Post(t.Context(), client.NewPost{Text: "Buy my tea."})
+	check(err)
+	report, err := as["ada"].Report(t.Context(), social.NewReport{Post: post.ID, Reason: "spam"})
+	check(err)
+	for _, command := range commandsOf(t, "moderating.md") {
+		s.run(strings.NewReplacer("/var/lib/grapevine", "node", "DIR", "node", " ID ", " "+report.ID+" ").Replace(command))
+	}
+}
