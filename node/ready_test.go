@@ -129,6 +129,24 @@ func TestAStartingNodeDoesNotWaitForTheIndexesOfNodesThatAreDown(t *testing.T) {
 	})
 }
 
+func TestANodeWithoutDataIsNotReadyUntilItReachesAnother(t *testing.T) {
+	t.Parallel()
+	scattered.simulate(t, lan, func(s *simulation) {
+		for i := range s.nodes {
+			s.crash(i)
+		}
+		s.start(0)
+		s.converge()
+		s.expect(http.StatusServiceUnavailable, 0, nil, "GET", "/v1/search?q=tea", nil, nil)
+		s.expect(http.StatusServiceUnavailable, 0, nil, "GET", "/readyz", nil, nil)
+		s.start(1)
+		s.start(2)
+		s.converge()
+		s.untilReady(0)
+		s.answersInFull(0, "ada")
+	})
+}
+
 func TestSearchWorksWhenTheReadyLineIsPrinted(t *testing.T) {
 	t.Parallel()
 	api := client.New(machine(t, config.Default(t.TempDir())).URL)

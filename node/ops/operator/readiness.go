@@ -188,6 +188,8 @@ func (s *Service) storeReady() (bool, string) {
 		return false, "the node is joining: it is copying its share of the data from the other nodes"
 	case !s.cfg.Store.Active() && !s.stoodInFor():
 		return false, "the node is catching up with the other owners of its data"
+	case !s.reachesOwner() && !s.whole().any():
+		return false, "this node stores no data and cannot reach any node that does; check that the other nodes are running"
 	}
 	return true, ""
 }
