@@ -277,7 +277,7 @@ func TestSignUpIsOpenByInvitationByApprovalOrClosed(t *testing.T) {
 		eve := sure(join(0, "eve", ""))
 		w.tokens["eve"] = eve.Session.Token
 		w.same("pending I live here", eve.Standing, w.waiting(1)[0].Reason, sure(join(1, "dan", sure(mia.Invite(ctx, social.NewInvite{})).Code)).Standing)
-		w.refused(401, "pending")(w.as("eve", 1).Post(ctx, client.NewPost{Text: "hello"}))
+		w.refused(403, "pending")(w.as("eve", 1).Post(ctx, client.NewPost{Text: "hello"}))
 		w.refused(403, "approval")(w.as(visitor, 1).LogIn(ctx, "eve", townPassword))
 		w.refused(404, "")(w.as("bob", 1).User(ctx, "@eve"))
 		w.moderate(2, social.NewAction{Action: social.ActApprove, User: "@eve"})

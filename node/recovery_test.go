@@ -124,7 +124,7 @@ func TestGuessesOfACodeAreCountedOverAllNodes(t *testing.T) {
 			wg.Wait()
 			return fmt.Sprint(statuses)
 		}
-		w.same("map[401:50]", rush("a wrong password", "12345")) // each node takes ten, and none counts as a code
+		w.same("map[401:10 429:40]", rush("a wrong password", "12345")) // none counts as a code
 		time.Sleep(30 * time.Second)
 		w.same("map[401:5 429:45]", rush(townPassword, "12345"))
 		time.Sleep(30 * time.Second)

@@ -92,8 +92,7 @@ func (s *Service) proven(ctx context.Context, who social.Identity, ref, field, p
 	return a, err
 }
 
-// hasPassword reports whether a password is that of an account. Guesses count by its id, since a
-// token is enough to change the username.
+// hasPassword reports whether a password is that of an account.
 func (s *Service) hasPassword(ctx context.Context, a account, password string) (bool, error) {
-	return s.limitGuesses(ctx, a.user.ID, func() (bool, error) { return s.passwords.verify(ctx, password, a.PHC) })
+	return s.guess(ctx, a.user.ID, password, a.PHC)
 }

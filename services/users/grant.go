@@ -127,7 +127,7 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 // User, TokenID, Generation and App.
 func (s *Service) Active(ctx context.Context, who social.Identity) (bool, error) {
 	good, err := s.stands(ctx, who)
-	if social.KindOf(err) == social.Unauthenticated {
+	if social.KindOf(err) == social.Unauthenticated || errors.Is(err, errPending) {
 		return false, nil
 	}
 	return good, err

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"grapevine/services/platform/ratelimit"
@@ -15,113 +14,13 @@ import (
 	"grapevine/store"
 )
 
-// limits are the rate limits that each node keeps for itself. Clients are told apart by
-// ratelimit.Client.
-type limits struct {
-	// Wrong passwords: for one account from one client, from one client, and for one account.
-	pair, client, account *ratelimit.Limiter
-	// Requests for e-mail: from one client, and about one account or address.
-	senders, recipients *ratelimit.Limiter
-
-	mu       sync.Mutex
-	checking map[string]*checks // by name
-}
-
-// checks are the checks of passwords that are under way for one name.
-type checks struct {
-	count int
-	ended chan struct{} // closed, and replaced, when one ends
-}
+// limits are the limits on requests for e-mail, which each node keeps for itself: from one client, and
+// about one account or address.
+type limits struct{ senders, recipients *ratelimit.Limiter }
 
 func newLimits() *limits {
-	const passwords, mail = "too many wrong passwords", "too many emails were requested"
-	return &limits{
-		pair:       ratelimit.New(10, 30*time.Second, passwords),
-		client:     ratelimit.New(300, 2*time.Second, passwords),
-		account:    ratelimit.New(100, 10*time.Second, passwords),
-		senders:    ratelimit.New(300, 10*time.Second, mail),
-		recipients: ratelimit.New(10, 10*time.Minute, mail),
-		checking:   map[string]*checks{},
-	}
-}
-
-// limitGuesses calls check, which reports whether a password is right, unless too many were
-// wrong for the name: a username or an id. Every check of a password goes through it.
-//
-// The allowance is taken before the check and refunded unless the password was wrong, so that an
-// app with many users behind one address is not limited. If checks that are under way hold the
-// allowance, it waits for them: parallel log-ins with the right password all succeed.
-func (s *Service) limitGuesses(ctx context.Context, name string, check func() (bool, error)) (ok bool, err error) {
-	client := ratelimit.Client(ctx)
-	buckets := []bucket{{s.limits.pair, name + " " + client}, {s.limits.client, client}, {s.limits.account, name}}
-	for {
-		ended, refused := s.limits.begin(name, buckets)
-		if refused == nil {
-			break
-		}
-		if ended == nil {
-			return false, refused
-		}
-		select {
-		case <-ended:
-		case <-ctx.Done():
-			return false, refused
-		}
-	}
-	defer func() {
-		if ok || err != nil {
-			refund(buckets)
-		}
-		s.limits.end(name)
-	}()
-	return check()
-}
-
-// bucket is the allowance of one key.
-type bucket struct {
-	*ratelimit.Limiter
-	key string
-}
-
-func refund(buckets []bucket) {
-	for _, b := range buckets {
-		b.Refund(b.key)
-	}
-}
-
-// begin takes a token from each bucket, or none. If it fails while checks for the name are under
-// way, it returns a channel that is closed when one of them ends.
-func (l *limits) begin(name string, buckets []bucket) (ended <-chan struct{}, _ error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	c := l.checking[name]
-	for i, b := range buckets {
-		if err := b.Take(time.Now(), b.key); err != nil {
-			refund(buckets[:i])
-			if c != nil {
-				ended = c.ended
-			}
-			return ended, err
-		}
-	}
-	if c == nil {
-		c = &checks{ended: make(chan struct{})}
-		l.checking[name] = c
-	}
-	c.count++
-	return nil, nil
-}
-
-// end ends a check that begin has admitted.
-func (l *limits) end(name string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	c := l.checking[name]
-	close(c.ended)
-	c.ended = make(chan struct{})
-	if c.count--; c.count == 0 {
-		delete(l.checking, name)
-	}
+	const reason = "too many emails were requested"
+	return &limits{senders: ratelimit.New(300, 10*time.Second, reason), recipients: ratelimit.New(10, 10*time.Minute, reason)}
 }
 
 // limitMail counts a request for e-mail, whether or not any will be sent.

@@ -120,7 +120,8 @@ func Hash(password string, c Cost) string {
 
 // verify reports whether a password matches a PHC or bcrypt string. An empty string matches none,
 // but takes as long as a wrong password. Earlier builds hashed passwords as they were
-// typed, which is composed or decomposed.
+// typed, which is composed or decomposed. It tries all forms, or a right password would overtake
+// parallel wrong ones before they are counted.
 func (h *hasher) verify(ctx context.Context, password, phc string) (ok bool, err error) {
 	if !possible(password) {
 		return false, nil
@@ -128,11 +129,16 @@ func (h *hasher) verify(ctx context.Context, password, phc string) (ok bool, err
 	form := text.Password(password)
 	forms := []string{form, password, norm.NFD.String(password), norm.NFC.String(password)}
 	for i, typed := range forms {
-		if !ok && err == nil && slices.Index(forms, typed) == i {
-			ok, err = h.matches(ctx, typed, phc)
+		if slices.Index(forms, typed) != i {
+			continue
 		}
+		match, err := h.matches(ctx, typed, phc)
+		if err != nil {
+			return false, err
+		}
+		ok = ok || match
 	}
-	return ok, err
+	return ok, nil
 }
 
 func (h *hasher) matches(ctx context.Context, password, phc string) (bool, error) {

@@ -153,16 +153,14 @@ func (s *Service) Suspension(ctx context.Context, username, password string) (wh
 }
 
 // verified returns the account of a username and its password. An unknown name and a wrong password
-// lead to the same error after the same work.
-func (s *Service) verified(ctx context.Context, username, password string) (a account, _ error) {
+// lead to the same error after the same work. Guesses count by the account's id, whatever it is called.
+func (s *Service) verified(ctx context.Context, username, password string) (account, error) {
 	name, _ := cutName(username)
-	ok, err := s.limitGuesses(ctx, name, func() (_ bool, err error) {
-		a, err = schema.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
-		if err != nil && social.KindOf(err) != social.NotFound {
-			return false, err
-		}
-		return s.passwords.verify(ctx, password, a.PHC)
-	})
+	a, err := schema.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
+	if err != nil && social.KindOf(err) != social.NotFound {
+		return a, err
+	}
+	ok, err := s.guess(ctx, cmp.Or(a.user.ID, guessID("name", name)), password, a.PHC)
 	if err == nil && !ok {
 		err = errWrongLogin
 	}
@@ -173,7 +171,7 @@ func (s *Service) verified(ctx context.Context, username, password string) (a ac
 func (s *Service) keptOut(ctx context.Context, a account) error {
 	switch a.user.Standing {
 	case social.Pending:
-		return social.Errorf(social.Forbidden, "the account is awaiting a moderator's approval; try again later")
+		return errPending
 	case social.Suspended:
 		row, err := s.rows.Get(ctx, schema.Action(a.suspension))
 		if err != nil {
@@ -188,7 +186,10 @@ func (s *Service) keptOut(ctx context.Context, a account) error {
 	return nil
 }
 
-var errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong")
+var (
+	errWrongLogin = social.Errorf(social.Unauthenticated, "the username or the password is wrong")
+	errPending    = social.Errorf(social.Forbidden, "the account is pending a moderator's approval; try again later")
+)
 
 // account is a user with the credentials.
 type account struct {

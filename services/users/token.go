@@ -143,7 +143,8 @@ var errBadToken = social.Errorf(social.Unauthenticated, "the token is not valid;
 
 // Authenticate returns the identity that a token stands for. It fails with
 // Unauthenticated if the token is malformed, expired or logged out, alone or with all
-// others, or if its user was deleted, is suspended or waits for approval.
+// others, or if its user was deleted or is suspended. It fails with Forbidden while the user waits
+// for approval, since the token will work afterwards.
 func (s *Service) Authenticate(ctx context.Context, token string) (social.Identity, error) {
 	t, err := s.opened(token)
 	if err != nil || !s.now().Before(t.Expires) {
@@ -217,10 +218,14 @@ func (s *Service) stands(ctx context.Context, g social.Identity) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if standing := schema.StandingOf(rows[0]); standing.Hidden() {
+	valid := good(rows) && !rows[2].Exists()
+	switch standing := schema.StandingOf(rows[0]); {
+	case standing == social.Pending && valid:
+		return false, errPending
+	case standing == social.Suspended:
 		return false, social.Errorf(social.Unauthenticated, "the account is %s; log in to learn more", standing)
 	}
-	return good(rows) && !rows[2].Exists(), nil
+	return valid, nil
 }
 
 // confirmed returns the rows as a majority has them. If no majority can be reached and

@@ -69,6 +69,9 @@ type Config struct {
 	Policy Policy
 	// Mail is needed for e-mail addresses and resets.
 	Mail Mail
+	// CountGuess passes a guess to the GuessCounter that keeps its limits for the whole cluster. Nil
+	// means that the service counts for itself.
+	CountGuess func(ctx context.Context, g Guess) (wait time.Duration, err error)
 	// HashParallel bounds the passwords hashed at once. 0 means one for each core.
 	HashParallel int
 	// HashWaiting bounds the requests that wait to hash a password; further ones are
@@ -95,6 +98,7 @@ type Service struct {
 	key           paseto.V4SymmetricKey
 	tokens        *tokenCache
 	limits        *limits
+	countGuess    func(context.Context, Guess) (time.Duration, error)
 	signUps       *ratelimit.Limiter
 }
 
@@ -111,6 +115,10 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
+	}
+	if cfg.CountGuess == nil {
+		counter := NewGuessCounter()
+		cfg.CountGuess = func(_ context.Context, g Guess) (time.Duration, error) { return counter.Count(g), nil }
 	}
 	passwords, err := newHasher(cfg)
 	if err != nil {
@@ -131,7 +139,7 @@ func New(cfg Config) (*Service, error) {
 	return &Service{
 		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, mixed: cfg.Mixed, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
-		signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
+		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}, nil
 }
 

@@ -1,0 +1,101 @@
+package users
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"grapevine/services/platform/ratelimit"
+	"grapevine/services/social"
+)
+
+// Guess is an attempt at a password, for the limits of one account or one client. Its encoding is
+// sent between nodes.
+type Guess struct {
+	// Account is the id of the account, or one that stands for an unknown name. If it is empty,
+	// the guess is for the limit of the client over all accounts.
+	Account string `cbor:"1,keyasint,omitempty"`
+	// Client is an id that stands for the client's address.
+	Client string `cbor:"2,keyasint"`
+	// Wrong makes the guess count. Otherwise the limits are only checked.
+	Wrong bool `cbor:"3,keyasint,omitempty"`
+}
+
+// GuessCounter counts wrong passwords in memory. It is safe for concurrent use.
+type GuessCounter struct {
+	mu sync.Mutex // makes a guess count in all its buckets or in none
+	// For one account from one client, for one account, and from one client.
+	pair, account, client *ratelimit.Limiter
+}
+
+const tooManyGuesses = "too many wrong passwords"
+
+// NewGuessCounter returns a counter that has seen no guesses.
+func NewGuessCounter() *GuessCounter {
+	return &GuessCounter{
+		pair:    ratelimit.New(10, 30*time.Second, tooManyGuesses),
+		account: ratelimit.New(100, 10*time.Second, tooManyGuesses),
+		client:  ratelimit.New(300, 2*time.Second, tooManyGuesses),
+	}
+}
+
+// Count returns how long a guess must wait. If that is 0 and the guess is wrong, it is counted.
+func (c *GuessCounter) Count(g Guess) (wait time.Duration) {
+	buckets := map[*ratelimit.Limiter]string{c.client: g.Client}
+	if g.Account != "" {
+		buckets = map[*ratelimit.Limiter]string{c.pair: g.Account + " " + g.Client, c.account: g.Account}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for limiter, key := range buckets {
+		if refused, ok := errors.AsType[*ratelimit.Error](limiter.Take(time.Now(), key)); ok {
+			wait = max(wait, refused.RetryAfter)
+			delete(buckets, limiter)
+		}
+	}
+	if wait > 0 || !g.Wrong {
+		for limiter, key := range buckets {
+			limiter.Refund(key)
+		}
+	}
+	return wait
+}
+
+// guessID returns an id that stands for a name without an account, or for a client's address.
+func guessID(kind, text string) string {
+	return social.DerivedID(social.NameSlot(text), time.UnixMilli(0), kind, text)
+}
+
+// guess reports whether a password matches a hash, unless too many were wrong for the account or
+// from the client. Every check of a password goes through it.
+//
+// Only wrong passwords count, so that an app with many users behind one address is not limited.
+// The limits are therefore checked again after hashing: once parallel guesses have used them up,
+// the others are refused whether they were right or not.
+func (s *Service) guess(ctx context.Context, account, password, phc string) (bool, error) {
+	if err := s.limitGuess(ctx, account, false); err != nil {
+		return false, err
+	}
+	ok, err := s.passwords.verify(ctx, password, phc)
+	if err == nil {
+		err = s.limitGuess(ctx, account, !ok)
+	}
+	return ok && err == nil, err
+}
+
+// limitGuess applies the limits of an account, and then that of the request's client.
+func (s *Service) limitGuess(ctx context.Context, account string, wrong bool) error {
+	client := guessID("client", ratelimit.Client(ctx))
+	for _, g := range []Guess{{account, client, wrong}, {"", client, wrong}} {
+		wait, err := s.countGuess(ctx, g)
+		if err != nil {
+			return fmt.Errorf("count wrong passwords: %w", err)
+		}
+		if wait > 0 {
+			return &ratelimit.Error{Reason: tooManyGuesses, RetryAfter: wait}
+		}
+	}
+	return nil
+}
