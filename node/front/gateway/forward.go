@@ -128,7 +128,7 @@ func declined(why string) error { return &p2p.RemoteError{Code: codeDeclined, Me
 
 // findAccount notes the account of the request's token, if the policy asks for forwarding.
 func (x *Exchange) findAccount() {
-	if f := x.gateway.forwarder; f != nil && x.policy.Forward && x.HasCredentials() {
+	if f := x.gateway.forwarder; f != nil && x.policy.Forward && !x.policy.IgnoreToken && x.HasCredentials() {
 		x.account = f.AccountOf(x.bearer())
 	}
 }

@@ -90,6 +90,9 @@ type Policy struct {
 	// Streams, long polls and requests whose body was not read because of MaxBody are served
 	// where they arrive, and share the session with the home node.
 	Forward bool
+	// IgnoreToken marks a route with Forward that never checks the token. It is served where it
+	// arrives, so that a token cannot choose the node whose rate limits apply.
+	IgnoreToken bool
 	// Local has a request with Forward served where it arrives. It is for replies that are
 	// large, or that depend on the connection.
 	Local bool

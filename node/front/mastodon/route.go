@@ -37,7 +37,7 @@ type route struct {
 // handle adds a route, and returns it for changes to its policy.
 func (f *Front) handle(pattern string, need access, scope string, serve handler) *route {
 	rt := &route{pattern: pattern, need: need, scope: scope, serve: serve}
-	rt.policy = gateway.Policy{Session: true, Forward: true, Compress: true, MaxBody: maxBody, CORS: &cors}
+	rt.policy = gateway.Policy{Session: true, Forward: true, IgnoreToken: need == anyone, Compress: true, MaxBody: maxBody, CORS: &cors}
 	f.mux.Handle(pattern, rt)
 	f.table = append(f.table, rt)
 	return rt
