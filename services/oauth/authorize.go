@@ -4,7 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"slices"
+	"fmt"
+	"regexp"
 	"time"
 
 	"grapevine/services/social"
@@ -37,8 +38,8 @@ func (s *Service) Authorize(ctx context.Context, r AuthorizationRequest) (Author
 	case social.KindOf(err) == social.NotFound:
 		err = errorf(InvalidClient, "%v", err)
 	case err != nil:
-	case !slices.Contains(app.RedirectURIs, r.RedirectURI):
-		err = errorf(InvalidRequest, "redirect_uri must be exactly one of those that the app registered")
+	case !app.redirectsTo(r.RedirectURI):
+		err = errorf(InvalidRequest, "redirect_uri must be one of those that the app registered; only the port of http://127.0.0.1 or http://[::1] may differ")
 	case r.ResponseType != "code":
 		err = errorf(UnsupportedResponseType, "response_type must be code")
 	case pkce && r.CodeChallengeMethod != "S256":
@@ -111,13 +112,20 @@ func (s *Service) unseal(kind, sealed string, a Authorization) (who social.Ident
 	return social.Identity{User: f[0], TokenID: f[1], Generation: f[2], Scopes: social.Scopes(f[3])}, true
 }
 
-// Exchange returns the token for a code, once. The verifier is empty unless the app sent a PKCE challenge.
+// validVerifier matches a PKCE verifier (RFC 7636, 4.1). A shorter one could be found from its challenge.
+var validVerifier = regexp.MustCompile(`^[A-Za-z0-9._~-]{43,128}$`)
+
+// Exchange returns the token for a code, once. A second use revokes that token, since either use may be
+// a thief's (RFC 6749, 4.1.2). The verifier is empty unless the app sent a PKCE challenge.
 func (s *Service) Exchange(ctx context.Context, app App, code, redirectURI, verifier string) (Token, error) {
 	if code == "" || redirectURI == "" {
 		return Token{}, errorf(InvalidRequest, "send code, and the redirect_uri for which it was issued")
 	}
 	a := Authorization{App: app, RedirectURI: redirectURI}
 	if verifier != "" {
+		if !validVerifier.MatchString(verifier) {
+			return Token{}, errorf(InvalidGrant, "code_verifier must have 43 to 128 letters, digits or characters of -._~")
+		}
 		a.challenge = hash(verifier)
 	}
 	who, ok := s.unseal("code", code, a)
@@ -125,8 +133,12 @@ func (s *Service) Exchange(ctx context.Context, app App, code, redirectURI, veri
 		return Token{}, errorf(InvalidGrant, "the code is wrong or has expired, or was issued for another app, redirect_uri or code_verifier")
 	}
 	token, err := s.grant(ctx, app, who, who.Scopes)
-	if errors.Is(err, users.ErrGranted) {
-		err = errorf(InvalidGrant, "the code was used before; authorize the app again")
+	if !errors.Is(err, users.ErrGranted) {
+		return token, asGrantError(err)
 	}
-	return token, asGrantError(err)
+	who.App = app.ID
+	if err := s.cfg.Users.LogOut(ctx, who); err != nil {
+		return Token{}, fmt.Errorf("revoke the token of a reused code: %w", err)
+	}
+	return Token{}, errorf(InvalidGrant, "the code was used before, so its token has been revoked; authorize the app again")
 }

@@ -1,6 +1,8 @@
 package oauth_test
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"strings"
 	"sync"
@@ -208,9 +210,8 @@ func TestACodeWorksOnceAndOnlyForItsRequest(t *testing.T) {
 	var racers sync.WaitGroup
 	for range 8 {
 		racers.Go(func() {
-			if token, err := w.Exchange(ctx, w.app, code, callback, verifier); err == nil && w.valid(token.AccessToken) {
+			if token, err := w.Exchange(ctx, w.app, code, callback, verifier); err == nil && token.AccessToken != "" {
 				tokens.Add(1)
-				_ = w.Revoke(ctx, w.app, token.AccessToken)
 			}
 		})
 	}
@@ -226,6 +227,62 @@ func TestACodeWorksOnceAndOnlyForItsRequest(t *testing.T) {
 	code = w.code()
 	w.must(w.users.LogOutEverywhere(ctx, w.ada))
 	refused("after logging out everywhere", w.app, code, callback, verifier)
+}
+
+func TestASecondUseOfACodeRevokesItsToken(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	ctx, code, other := t.Context(), w.code(), w.token()
+	token := must(w.Exchange(ctx, w.app, code, callback, verifier)).AccessToken
+	_, err := w.Exchange(ctx, w.app, code, callback, challenge)
+	if w.refused("without the verifier", err, oauth.InvalidGrant); !w.valid(token) {
+		t.Error("somebody who has only the code revoked the token")
+	}
+	_, err = w.Exchange(ctx, w.app, code, callback, verifier)
+	if w.refused("again", err, oauth.InvalidGrant); w.valid(token) || !w.valid(other) || len(w.rows.Keys(schema.FamilyGrant)) != 1 {
+		t.Errorf("valid: the code's token %v, another %v; grants: %v", w.valid(token), w.valid(other), w.rows.Keys(schema.FamilyGrant))
+	}
+}
+
+func TestAVerifierHas43To128UnreservedCharacters(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for v, valid := range map[string]bool{
+		"a": false, verifier[1:]: false, verifier: true, verifier + " ": false, strings.Repeat("-._~", 32): true, strings.Repeat("a", 129): false,
+	} {
+		r, sum := w.request(), sha256.Sum256([]byte(v))
+		r.CodeChallenge = base64.RawURLEncoding.EncodeToString(sum[:])
+		code := must(w.Consent(t.Context(), must(w.Authorize(t.Context(), r)), asAda)).Code
+		if _, err := w.Exchange(t.Context(), w.app, code, callback, v); (err == nil) != valid {
+			t.Errorf("%q: %v", v, err)
+		}
+	}
+}
+
+func TestOnlyThePortOfALoopbackRedirectURIMayDiffer(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	app, _, err := w.Register(t.Context(), oauth.NewApp{Name: "Owl", RedirectURIs: []string{"http://127.0.0.1/back", "http://[::1]:80?a", "http://localhost/back", callback}})
+	w.must(err)
+	for uri, valid := range map[string]bool{
+		"http://127.0.0.1/back": true, "http://127.0.0.1:51004/back": true, "http://[::1]:51004?a": true, "http://[::1]?a": true,
+		"http://127.0.0.1:51004/other": false, "http://127.0.0.1:51004/back?a": false, "http://[::1]:51004/back": false,
+		"https://127.0.0.1:51004/back": false, "http://127.0.0.1:65536/back": false, "http://127.0.0.1:1@app.example/back": false,
+		"http://127.0.0.1.app.example/back": false, "http://localhost:51004/back": false, "https://app.example:8443/back": false,
+	} {
+		r := w.request()
+		r.ClientID, r.RedirectURI = app.ID, uri
+		a, err := w.Authorize(t.Context(), r)
+		if !valid {
+			w.refused(uri, err, oauth.InvalidRequest)
+			continue
+		}
+		w.must(err)
+		code := must(w.Consent(t.Context(), a, asAda)).Code
+		_, err = w.Exchange(t.Context(), app, code, "http://127.0.0.1:1/back", verifier)
+		w.refused("a code for another port", err, oauth.InvalidGrant)
+		must(w.Exchange(t.Context(), app, code, uri, verifier))
+	}
 }
 
 func TestTheSecondFactorIsNeededForEveryGrant(t *testing.T) {

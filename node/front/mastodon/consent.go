@@ -158,7 +158,7 @@ func (c *call) answerApp(a oauth.Authorization, result url.Values, outOfBand con
 	}
 	// Not every app reads + as a space.
 	c.Header().Set("Location", a.RedirectURI+joint+strings.ReplaceAll(result.Encode(), "+", "%20"))
-	c.WriteHeader(http.StatusFound)
+	c.WriteHeader(http.StatusSeeOther) // after any other redirect, a browser may post the password to the app
 	return nil
 }
 

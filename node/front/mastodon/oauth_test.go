@@ -93,7 +93,7 @@ func (c oauthClient) submit(page reply, pairs ...string) reply {
 // redirected returns the parameters with which a reply sends the browser to the callback.
 func redirected(r reply) url.Values {
 	r.t.Helper()
-	to := r.is(http.StatusFound).header.Get("Location")
+	to := r.is(http.StatusSeeOther).header.Get("Location")
 	query := must(url.Parse(to)).Query()
 	if !strings.HasPrefix(to, callback+"&") || query.Get("state") != `a "b"&c` {
 		r.t.Errorf("redirected to %s", to)
@@ -101,7 +101,7 @@ func redirected(r reply) url.Values {
 	return query
 }
 
-func TestACodeRacedOnAllNodesGivesOneToken(t *testing.T) {
+func TestACodeRacedOnAllNodesGivesOneTokenAndRevokesIt(t *testing.T) {
 	t.Parallel()
 	ada, c := signUp(t, "ada"), registerClient(t)
 	code := redirected(c.submit(c.consentPage(callback).is(200), "username", ada.name, "password", password)).Get("code")
@@ -117,7 +117,18 @@ func TestACodeRacedOnAllNodesGivesOneToken(t *testing.T) {
 	for _, r := range replies[1:] {
 		r.is(400).has("error", "invalid_grant")
 	}
-	owl := c.holding(replies[0].has("scope", "read write:statuses", "token_type", "Bearer"))
+	raced := c.holding(replies[0])
+	for _, server := range c.cluster.servers {
+		raced.try("GET", server.URL+"/oauth/userinfo", nil).is(401)
+	}
+}
+
+func TestTheTokenOfACodeWorksUntilTheAppRevokesIt(t *testing.T) {
+	t.Parallel()
+	ada, c := signUp(t, "ada"), registerClient(t)
+	code := redirected(c.submit(c.consentPage(callback).is(200), "username", ada.name, "password", password)).Get("code")
+	granted := c.send("/oauth/token", "grant_type", "authorization_code", "code", code, "redirect_uri", callback, "code_verifier", verifier)
+	owl := c.holding(granted.has("scope", "read write:statuses", "token_type", "Bearer"))
 	owl.get("/oauth/userinfo").has("preferred_username", ada.name)
 	owl.get("/api/v1/apps/verify_credentials").has("name", "<b>Owl</b>", "client_secret", nil)
 	ada.await("/v1/sessions", "items.0.app.name", "<b>Owl</b>")
