@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -74,10 +75,26 @@ func (x *exchange) authorize(need access) error {
 	case (need == audience || need == operator || need == application) && x.IsOperator():
 	case need == operator:
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "not the operator token of this cluster; `grapevine token --secret-file FILE` prints it")
+	case social.IsClientToken(token) && need != application:
+		return x.authorizeApp(need, token)
 	case need == application:
 		x.key, err = x.api.Applications.Authenticate(x.Request.Context(), token)
 	default:
 		x.who, err = x.Authenticate()
 	}
+	return err
+}
+
+// Apps checks the tokens that OAuth apps have for themselves.
+type Apps interface {
+	AuthenticateClient(ctx context.Context, token string) (social.Identity, error)
+}
+
+// authorizeApp checks an app's own token. It belongs to no account, so the request stays a visitor's.
+func (x *exchange) authorizeApp(need access, token string) error {
+	if need != visitor && need != audience || x.api.Apps == nil {
+		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is an app's own and belongs to no account; log in first")
+	}
+	_, err := x.api.Apps.AuthenticateClient(x.Request.Context(), token)
 	return err
 }

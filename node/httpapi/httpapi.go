@@ -56,6 +56,8 @@ type Config struct {
 	Inspector     Inspector
 	Gateway       *gateway.Gateway
 	Encoder       *PostEncoder
+	// Apps, when not nil, lets the token of an app without an account read what is public.
+	Apps Apps
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
 	// SealKey is the key, the same on all nodes, from which that of cursors and event ids is
