@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"grapevine/node/front/mastodon"
 	"grapevine/node/outbound"
@@ -25,10 +26,10 @@ func (n *Node) startPush(broker *jobs.Broker, accounts *users.Service, inbox *no
 	service, err := push.New(push.Config{
 		Rows: n.store, Users: accounts, Inbox: inbox, Key: n.deps.Secret.Key, Payload: mastodon.PushPayload, Now: n.deps.Now,
 		CheckURL: func(field, url string) error { return webhooks.CheckURL(field, url, permitted) },
-		Post: func(ctx context.Context, url string, header map[string]string, body []byte) (int, error) {
+		Post: func(ctx context.Context, url string, header map[string]string, body []byte) (int, time.Duration, error) {
 			header["User-Agent"] = "Grapevine-Push/1"
 			reply, err := sender.Send(ctx, webhooks.Request{URL: url, Header: header, Body: body})
-			return reply.Status, err
+			return reply.Status, reply.RetryAfter, err
 		},
 	})
 	if err != nil {

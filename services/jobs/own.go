@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"strings"
@@ -25,7 +26,7 @@ const (
 
 // Work does a job that the cluster has taken on for an account, and returns its result. It may be
 // called again for the same job. An error that blames the request ends the job among the dead at
-// once; after others it is tried again.
+// once; after others it is tried again, and a social.RetryError says when at the earliest.
 type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob) (result any, err error)
 
 func isOwn(queue string) bool { return strings.HasPrefix(queue, social.OwnQueues) }
@@ -155,6 +156,9 @@ func (w worker) next(ctx context.Context, who social.Identity) error {
 	default:
 		if failed == nil {
 			_, err = w.Complete(ctx, who, job.ID, job.Lease, result)
+		} else if retry, ok := errors.AsType[*social.RetryError](failed); ok {
+			pause := max(Backoff(attemptOf(job.Lease)), min(retry.After, social.MaxJobDelay))
+			_, err = w.Fail(ctx, who, job.ID, job.Lease, retry.Reason, &pause)
 		} else if _, err = w.Fail(ctx, who, job.ID, job.Lease, "internal error; see the node logs", nil); err == nil {
 			err = failed
 		}

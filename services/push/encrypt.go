@@ -10,7 +10,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -59,7 +58,7 @@ func decode(s string) []byte {
 // aes128gcm (RFC 8291) if standard is set, and else aesgcm (draft-ietf-webpush-encryption-04).
 func (d device) encrypt(payload []byte, standard bool, header map[string]string) ([]byte, error) {
 	if len(payload) > maxPayload {
-		return nil, fmt.Errorf("the payload has %d bytes, and at most %d fit", len(payload), maxPayload)
+		return nil, social.Errorf(social.TooLarge, "the payload has %d bytes, and at most %d fit", len(payload), maxPayload)
 	}
 	own, err := ecdh.P256().GenerateKey(rand.Reader)
 	if err != nil {

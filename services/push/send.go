@@ -33,7 +33,7 @@ type result struct {
 }
 
 // Send does a job in social.PushQueue. It removes the subscription if its token is no longer valid, or if
-// the push service no longer knows it. It fails, to be tried again, if the push service does.
+// the push service no longer knows it. If the push service fails or is busy, the error is a social.RetryError.
 func (s *Service) Send(ctx context.Context, owner social.Identity, job social.LeasedJob) (any, error) {
 	var order schema.PushOrder
 	if err := json.Unmarshal(job.Payload, &order); err != nil {
@@ -59,16 +59,14 @@ func (s *Service) Send(ctx context.Context, owner social.Identity, job social.Le
 	if err != nil {
 		return nil, err
 	}
-	switch status, err := s.post(ctx, sub.PushSubscription, m); {
+	status, err := s.post(ctx, sub.PushSubscription, m)
+	switch {
 	case err != nil:
-		return nil, fmt.Errorf("send a push message: %w", err)
+		return nil, err
 	case status == 404 || status == 410: // the subscription has ended
 		return result{Status: status}, s.write(ctx, removal)
-	case status == 408 || status == 429 || status >= 500: // it may work later
-		return nil, fmt.Errorf("send a push message: the push service answered %d", status)
-	default:
-		return result{Status: status}, nil
 	}
+	return result{Status: status}, nil
 }
 
 // message returns the message for a notification, as the account sees it now. It fails with
@@ -108,25 +106,50 @@ func (s *Service) allows(ctx context.Context, policy, user, actor string) (bool,
 	return err == nil && rows[0].Exists(), err
 }
 
-// post encrypts a message and sends it to the push service.
-func (s *Service) post(ctx context.Context, sub social.PushSubscription, m Message) (status int, _ error) {
-	payload, err := social.JSON(s.cfg.Payload(m))
-	if err != nil {
-		return 0, err
+// Fits reports whether a payload, as JSON, is small enough for a message.
+func Fits(payload any) bool {
+	encoded, err := social.JSON(payload)
+	return err == nil && len(encoded) <= maxPayload
+}
+
+// post sends a message to the push service, and returns its status unless another attempt may work. A
+// Retry-After holds back all messages of the subscription (RFC 8030, 8.4).
+func (s *Service) post(ctx context.Context, sub social.PushSubscription, m Message) (int, error) {
+	if until, ok := s.pauses.Get(sub.ID); ok && until.After(s.cfg.Now()) {
+		return 0, &social.RetryError{Reason: "the push service asked for a pause", After: until.Sub(s.cfg.Now())}
 	}
-	to, err := deviceOf(sub)
+	header, body, err := s.request(sub, m)
 	if err != nil {
-		return 0, err
-	}
-	header := map[string]string{"TTL": strconv.Itoa(int(messageLife.Seconds())), "Urgency": "normal", "Content-Type": "application/octet-stream"}
-	body, err := to.encrypt(payload, sub.Standard, header)
-	if err != nil {
-		return 0, err
-	}
-	if err := s.vapid.authorize(header, sub, s.cfg.Now()); err != nil {
-		return 0, err
+		return 0, fmt.Errorf("make a push message: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, sendTime)
 	defer cancel()
-	return s.cfg.Post(ctx, sub.Endpoint, header, body)
+	status, pause, err := s.cfg.Post(ctx, sub.Endpoint, header, body)
+	if err != nil {
+		return 0, &social.RetryError{Reason: "the push service cannot be reached: " + err.Error()}
+	}
+	if status != 408 && status != 429 && status < 500 {
+		return status, nil
+	}
+	if pause = min(pause, messageLife); pause > 0 {
+		s.pauses.Put(sub.ID, s.cfg.Now().Add(pause), s.pauses.Drops(sub.ID))
+	}
+	return 0, &social.RetryError{Reason: fmt.Sprintf("the push service answered %d", status), After: pause}
+}
+
+// request returns the header and the encrypted body of a message.
+func (s *Service) request(sub social.PushSubscription, m Message) (header map[string]string, body []byte, _ error) {
+	payload, err := social.JSON(s.cfg.Payload(m))
+	if err != nil {
+		return nil, nil, err
+	}
+	to, err := deviceOf(sub)
+	if err != nil {
+		return nil, nil, err
+	}
+	header = map[string]string{"TTL": strconv.Itoa(int(messageLife.Seconds())), "Urgency": "normal", "Content-Type": "application/octet-stream"}
+	if body, err = to.encrypt(payload, sub.Standard, header); err != nil {
+		return nil, nil, err
+	}
+	return header, body, s.vapid.authorize(header, sub, s.cfg.Now())
 }

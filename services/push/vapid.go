@@ -5,6 +5,7 @@ import (
 	"crypto/elliptic"
 	"encoding/base64"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -40,7 +41,7 @@ func (v vapid) authorize(header map[string]string, sub social.PushSubscription, 
 		return err
 	}
 	signed, err := jwt.NewWithClaims(jwt.SigningMethodES256, jwt.MapClaims{
-		"aud": endpoint.Scheme + "://" + endpoint.Host, "exp": now.Add(vapidLife).Unix(), "sub": sub.Origin,
+		"aud": originOf(endpoint), "exp": now.Add(vapidLife).Unix(), "sub": contactOf(sub.Origin),
 	}).SignedString(v.key)
 	if sub.Standard {
 		header["Authorization"] = "vapid t=" + signed + ",k=" + encode(v.public)
@@ -49,4 +50,30 @@ func (v vapid) authorize(header map[string]string, sub social.PushSubscription, 
 		header["Crypto-Key"] += ";p256ecdsa=" + encode(v.public)
 	}
 	return err
+}
+
+// originOf returns the origin of a URL as RFC 6454 writes it: in lower case, and without a default port.
+func originOf(u *url.URL) string {
+	origin := u.Scheme + "://" + hostOf(u)
+	port := strings.TrimLeft(u.Port(), "0")
+	if port == "" || u.Scheme == "https" && port == "443" || u.Scheme == "http" && port == "80" {
+		return origin
+	}
+	return origin + ":" + port
+}
+
+// hostOf returns the host of a URL without its port. An IPv6 address keeps its brackets.
+func hostOf(u *url.URL) string { return strings.ToLower(strings.TrimSuffix(u.Host, ":"+u.Port())) }
+
+// contactOf returns the address at which a push service finds the cluster's operator. It must be an
+// https or mailto URI (RFC 8292, 2.1), even if the app reached the cluster without TLS.
+func contactOf(origin string) string {
+	u, err := url.Parse(origin)
+	switch {
+	case err != nil || u.Hostname() == "":
+		return "https://localhost"
+	case u.Scheme == "https":
+		return originOf(u)
+	}
+	return "https://" + hostOf(u)
 }

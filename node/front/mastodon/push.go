@@ -98,11 +98,8 @@ var pushTitles = map[social.NotificationKind]string{
 	social.NotifyQuote: "%s quoted your post", social.NotifyPoll: "A poll by %s has ended", social.NotifyEdit: "%s edited a post",
 }
 
-// maxPushBody bounds the characters of a push message's body, and maxPushIcon the bytes of the address of its icon.
-const (
-	maxPushBody = 140
-	maxPushIcon = 512
-)
+// maxPushBody bounds the characters of a push message's body.
+const maxPushBody = 140
 
 // PushPayload returns what Mastodon's apps expect in a push message. They tell their accounts apart by its
 // token, and use it to fetch the notification.
@@ -114,14 +111,20 @@ func PushPayload(m push.Message) any {
 			title = "%s sent you a message"
 		}
 	}
-	if letters := []rune(strings.TrimSpace(body)); len(letters) > maxPushBody {
+	body = strings.TrimSpace(body)
+	if letters := []rune(body); len(letters) > maxPushBody {
 		body = string(letters[:maxPushBody-1]) + "…"
 	}
-	if len(actor.Avatar) > maxPushIcon {
-		actor.Avatar = ""
-	}
-	return map[string]string{
+	payload := map[string]string{
 		"access_token": m.Token, "preferred_locale": "en", "notification_id": n.ID, "notification_type": notificationTypes[n.Kind],
-		"icon": (&call{base: m.Origin}).pictureURL(actor.Avatar, defaultAvatar), "title": fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username)), "body": body,
+		"title": fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username)), "body": body,
 	}
+	// All else fits even if every character is escaped, but the address of the icon may not.
+	c := &call{base: m.Origin}
+	for _, icon := range []string{c.pictureURL(actor.Avatar, defaultAvatar), c.pictureURL("", defaultAvatar), ""} {
+		if payload["icon"] = icon; push.Fits(payload) {
+			break
+		}
+	}
+	return payload
 }
