@@ -88,8 +88,12 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Cut
 	})
 }
 
-// Familiar lists the accounts that who follows and that follow another user, given by id.
+// Familiar lists the accounts that who follows and that follow another user, given by id. It
+// is empty if that user blocks who.
 func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, cut social.Cut) (social.Page[social.User], error) {
+	if blocked, err := s.isBlockedBy(ctx, who.User, other); err != nil || blocked {
+		return social.Page[social.User]{Items: []social.User{}}, err
+	}
 	return s.private(ctx, who, who.User, cut, relation{
 		families: []store.Family{schema.FamilyFollowing},
 		asks:     []func(user, other string) store.Key{func(_, id string) store.Key { return schema.Follower(other, id) }},

@@ -1,8 +1,8 @@
 package mastodon
 
 import (
+	"context"
 	"net/url"
-	"slices"
 	"strings"
 
 	"grapevine/services/social"
@@ -29,6 +29,13 @@ func (c *call) accountList(fetch func(social.Cut) (userPage, error)) ([]*account
 		return nil, err
 	}
 	return c.accounts(users)
+}
+
+// accountsOf lists the accounts related to the post or account of the path, as the viewer sees them.
+func accountsOf(list func(context.Context, social.Identity, string, social.Cut) (userPage, error)) handler {
+	return func(c *call) (any, error) {
+		return c.accountList(func(cut social.Cut) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
+	}
 }
 
 func (f *Front) signUp(c *call) (any, error) {
@@ -96,7 +103,7 @@ func (f *Front) directory(c *call) (any, error) {
 	users, err := pageByOffset(c, accountPage, func(cut social.Cut) (userPage, error) {
 		page, _, err := f.Users.List(c.ctx, cut)
 		if err == nil {
-			page.Items, err = c.findable(page.Items)
+			page.Items, err = f.Graph.Discoverable(c.ctx, c.who, page.Items)
 		}
 		return page, err
 	})
@@ -107,12 +114,8 @@ func (f *Front) directory(c *call) (any, error) {
 }
 
 // findable removes the users that search would not show to the viewer.
-func (c *call) findable(users []social.User) (_ []social.User, err error) {
-	var blocked map[string]bool
-	if !c.who.Anonymous() && len(users) > 0 {
-		blocked, err = c.f.Graph.Blocked(c.ctx, c.who.User, userIDs(users))
-	}
-	return slices.DeleteFunc(users, func(u social.User) bool { return u.Unsearchable || u.Standing != "" || blocked[u.ID] }), err
+func (c *call) findable(users []social.User) ([]social.User, error) {
+	return c.f.Graph.Findable(c.ctx, c.who, users)
 }
 
 func userIDs(users []social.User) []string {

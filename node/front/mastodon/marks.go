@@ -19,8 +19,8 @@ func (f *Front) markRoutes() {
 	f.handle(status+"pin", member, "write:accounts", mark(f.Posts.Pin))
 	f.handle(status+"unpin", member, "write:accounts", mark(f.Posts.Unpin))
 
-	f.handle("GET /api/v1/statuses/{id}/favourited_by", visitor, "read:statuses", markedBy(f.Posts.Likes))
-	f.handle("GET /api/v1/statuses/{id}/reblogged_by", visitor, "read:statuses", markedBy(f.Posts.Reposts))
+	f.handle("GET /api/v1/statuses/{id}/favourited_by", visitor, "read:statuses", accountsOf(f.Posts.UnmutedLikes))
+	f.handle("GET /api/v1/statuses/{id}/reblogged_by", visitor, "read:statuses", accountsOf(f.Posts.UnmutedReposts))
 	f.handle("GET /api/v1/favourites", member, "read:favourites", f.saved(social.MarkLike))
 	f.handle("GET /api/v1/bookmarks", member, "read:bookmarks", f.saved(social.MarkBookmark))
 }
@@ -83,13 +83,6 @@ func (f *Front) reblog(c *call) (any, error) {
 	repost := *shown
 	repost.Reposted = original
 	return c.status(&repost)
-}
-
-// markedBy lists the accounts that did something with the post of the path.
-func markedBy(list func(context.Context, social.Identity, string, social.Cut) (userPage, error)) handler {
-	return func(c *call) (any, error) {
-		return c.accountList(func(cut social.Cut) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
-	}
 }
 
 // saved lists likes or bookmarks, the latest first. As in Mastodon, the ids in Link are not those of posts.

@@ -20,8 +20,8 @@ func (f *Front) relationRoutes() {
 
 	f.handle("GET /api/v1/accounts/relationships", member, "read:follows", f.getRelationships)
 	f.handle("GET /api/v1/accounts/familiar_followers", member, "read:follows", f.familiarFollowers)
-	f.handle("GET /api/v1/accounts/{id}/followers", visitor, "read:accounts", relatedTo(f.Graph.Followers))
-	f.handle("GET /api/v1/accounts/{id}/following", visitor, "read:accounts", relatedTo(f.Graph.Following))
+	f.handle("GET /api/v1/accounts/{id}/followers", visitor, "read:accounts", accountsOf(f.Graph.FollowersFor))
+	f.handle("GET /api/v1/accounts/{id}/following", visitor, "read:accounts", accountsOf(f.Graph.FollowingFor))
 	f.handle("GET /api/v1/follow_requests", member, "read:follows", ownRelations(f.Graph.FollowRequests))
 	f.handle("GET /api/v1/blocks", member, "read:blocks", ownRelations(f.Graph.Blocks))
 	f.handle("GET /api/v1/mutes", member, "read:mutes", ownRelations(f.Graph.Mutes))
@@ -125,13 +125,6 @@ func (f *Front) approve(c *call) (any, error) {
 	r, err := c.relate(f.Graph.Approve)
 	r.FollowedBy = true // the list of followers has it only after fan-out
 	return r, err
-}
-
-// relatedTo lists a public relation of the account of the path.
-func relatedTo(list func(context.Context, string, social.Cut) (userPage, error)) handler {
-	return func(c *call) (any, error) {
-		return c.accountList(func(cut social.Cut) (userPage, error) { return list(c.ctx, c.id(), cut) })
-	}
 }
 
 // ownRelations lists a relation that only the token's account may see.

@@ -1,0 +1,83 @@
+package graph
+
+import (
+	"context"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// FollowingFor is Following as a viewer sees it. The list is empty if the user blocks the viewer.
+// Unless it is the viewer's own, it leaves out accounts that the viewer blocks, mutes or is blocked by.
+func (s *Service) FollowingFor(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+	return s.listFor(ctx, viewer, ref, cut, schema.FamilyFollowing)
+}
+
+// FollowersFor is Followers as a viewer sees it, by the rules of FollowingFor.
+func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+	return s.listFor(ctx, viewer, ref, cut, schema.FamilyFollower)
+}
+
+func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, cut social.Cut, family store.Family) (social.Page[social.User], error) {
+	none, r := social.Page[social.User]{Items: []social.User{}}, relation{families: []store.Family{family}}
+	if _, err := schema.Verify(cut); err != nil {
+		return none, err
+	}
+	user, err := s.users.Resolve(ctx, ref)
+	if err != nil {
+		return none, err
+	}
+	if viewer.Anonymous() || viewer.User == user {
+		return s.list(ctx, user, cut, r)
+	}
+	if blocked, err := s.isBlockedBy(ctx, viewer.User, user); err != nil || blocked {
+		return none, err
+	}
+	for _, key := range []func(reader, other string) store.Key{schema.Block, schema.BlockedBy, schema.Mute} {
+		r.asks = append(r.asks, func(_, id string) store.Key { return key(viewer.User, id) })
+	}
+	r.holds = func(rows []crdt.Row) bool { return !slices.ContainsFunc(rows, crdt.Row.Exists) }
+	return s.list(ctx, user, cut, r)
+}
+
+// isBlockedBy reports whether another account blocks a user. Either row may arrive first.
+func (s *Service) isBlockedBy(ctx context.Context, user, other string) (bool, error) {
+	rows, err := s.between(ctx, schema.BlockedBy(user, other), schema.Block(other, user))
+	return slices.ContainsFunc(rows, crdt.Row.Exists), err
+}
+
+// Findable returns the users that a viewer may find by searching: not those that opted out or that
+// moderators limit, and none with a block in either direction. Muted accounts stay, so that they can
+// be found and unmuted.
+func (s *Service) Findable(ctx context.Context, viewer social.Identity, users []social.User) ([]social.User, error) {
+	blocked, err := s.Blocked(ctx, viewer.User, idsOf(users))
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(users), func(u social.User) bool { return u.Unsearchable || u.Standing != "" || blocked[u.ID] }), nil
+}
+
+// Discoverable returns the users that a directory shows to a viewer: those of Findable that the
+// viewer does not mute.
+func (s *Service) Discoverable(ctx context.Context, viewer social.Identity, users []social.User) ([]social.User, error) {
+	users, err := s.Findable(ctx, viewer, users)
+	if err != nil {
+		return nil, err
+	}
+	muted, err := s.Muted(ctx, viewer.User, idsOf(users))
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(users, func(u social.User) bool { return muted[u.ID] }), nil
+}
+
+func idsOf(users []social.User) []string {
+	ids := make([]string, len(users))
+	for i, u := range users {
+		ids[i] = u.ID
+	}
+	return ids
+}

@@ -1,0 +1,44 @@
+package posts
+
+import (
+	"context"
+	"errors"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// UnmutedLikes is Likes without the accounts that the viewer mutes.
+func (s *Service) UnmutedLikes(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+	return s.marksBeside(ctx, viewer, schema.FamilyLike, id, cut, s.unmutedUsers(viewer))
+}
+
+// UnmutedReposts is Reposts without the accounts that the viewer mutes.
+func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+	return s.marksBeside(ctx, viewer, schema.FamilyRepost, id, cut, s.unmutedUsers(viewer))
+}
+
+// userLoader returns the users with some ids, with a zero User for each that is not shown.
+type userLoader = func(ctx context.Context, ids []string) ([]social.User, error)
+
+// unmutedUsers is unblocked, but also without the users whom the viewer is known to mute.
+func (s *Service) unmutedUsers(viewer social.Identity) userLoader {
+	load := s.unblocked(viewer)
+	if s.relations == nil || viewer.Anonymous() {
+		return load
+	}
+	return func(ctx context.Context, ids []string) ([]social.User, error) {
+		muted, err := s.relations.Muted(ctx, viewer.User, ids)
+		if err != nil && !errors.Is(err, store.ErrUnavailable) {
+			return nil, err
+		}
+		users, err := load(ctx, ids)
+		for i, u := range users {
+			if muted[u.ID] {
+				users[i] = social.User{}
+			}
+		}
+		return users, err
+	}
+}
