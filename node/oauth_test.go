@@ -1,0 +1,264 @@
+package node_test
+
+import (
+	"context"
+	"crypto/ecdh"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/services/social"
+	"grapevine/services/webhooks"
+)
+
+// oauthApp is an app that is registered in a town.
+type oauthApp struct {
+	*town
+	ID     string `json:"client_id"`
+	Secret string `json:"client_secret"`
+}
+
+const oauthRedirect = "http://127.0.0.1/back"
+
+func (w *town) registerOAuthApp() oauthApp {
+	app := oauthApp{town: w}
+	w.sendForm(0, "", "POST", "/api/v1/apps", &app, "client_name", "Owl", "redirect_uris", oauthRedirect, "scopes", "read write")
+	return app
+}
+
+// sendForm sends pairs of name and value to a node, with a token unless that is empty. It decodes
+// the reply into out unless that is nil.
+func (w *town) sendForm(node int, token, method, path string, out any, pairs ...string) *httptest.ResponseRecorder {
+	w.t.Helper()
+	form := url.Values{}
+	for pair := range slices.Chunk(pairs, 2) {
+		form.Set(pair[0], pair[1])
+	}
+	r, reply := httptest.NewRequest(method, path, strings.NewReader(form.Encode())), httptest.NewRecorder()
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	w.nodes[node].Handler().ServeHTTP(reply, r)
+	if out != nil && (reply.Code != http.StatusOK || json.Unmarshal(reply.Body.Bytes(), out) != nil) {
+		w.t.Fatalf("%s %s: %d %s", method, path, reply.Code, reply.Body)
+	}
+	return reply
+}
+
+// post sends a form with the app's credentials.
+func (a oauthApp) post(node int, token, path string, out any, pairs ...string) *httptest.ResponseRecorder {
+	a.t.Helper()
+	return a.sendForm(node, token, "POST", path, out, append(pairs, "client_id", a.ID, "client_secret", a.Secret)...)
+}
+
+// token returns the token in the reply to a form.
+func (a oauthApp) token(bearer, path string, pairs ...string) string {
+	a.t.Helper()
+	var granted struct {
+		Token string `json:"access_token"`
+	}
+	a.post(0, bearer, path, &granted, pairs...)
+	return granted.Token
+}
+
+func (a oauthApp) ownToken() string {
+	return a.token("", "/oauth/token", "grant_type", "client_credentials", "scope", "read write")
+}
+
+func TestNothingThatAGuesserChoosesAllowsMoreWrongPasswords(t *testing.T) {
+	sharded.inTown(t, func(w *town) {
+		app, ctx := w.registerOAuthApp(), w.t.Context()
+		eve := app.token(app.ownToken(), "/api/v1/accounts", "username", "eve", "email", "eve@example.org", "password", townPassword, "agreement", "true")
+		w.rest()
+		routes := []func(node int, token, name, password string) int{
+			func(node int, token, name, password string) int {
+				return app.post(node, token, "/oauth/token", nil, "grant_type", "password", "username", name, "password", password).Code
+			},
+			func(node int, token, name, password string) int {
+				return app.post(node, token, "/oauth/authorize", nil, "response_type", "code", "redirect_uri", oauthRedirect, "username", name, "password", password).Code
+			},
+			func(node int, _, name, password string) int {
+				return client.StatusOf(errorOf(w.as(visitor, node).LogIn(ctx, name, password)))
+			},
+		}
+		tokens := []string{"", eve, w.tokens["ada"], w.tokens["bob"], w.tokens["mia"], "no token", ""}
+		names := []string{"eve", "@EVE", "Eve@example.org", "eve@example.org"}
+		checked := func(guesses int) (n int) {
+			for i := range guesses {
+				if routes[i%len(routes)](i%len(w.nodes), tokens[i%len(tokens)], names[i%len(names)], "a wrong password") != http.StatusTooManyRequests {
+					n++
+				}
+			}
+			return n
+		}
+		w.same("10", checked(40))
+		w.same("429 200", routes[0](1, "", "eve", townPassword), routes[0](1, "", "ada", townPassword))
+		time.Sleep(30 * time.Second)
+		w.same("303", routes[1](2, "", "eve", townPassword))
+
+		names = []string{"nobody", "@Nobody"}
+		w.same("10", checked(20))
+	})
+}
+
+func TestLoginsWorkAndGuessesAreLimitedWhicheverNodeIsDown(t *testing.T) {
+	sharded.inTown(t, func(w *town) {
+		for down := 1; down < len(w.nodes); down++ {
+			w.crash(down)
+			w.done(w.as(visitor, 0).LogIn(w.t.Context(), "ada", townPassword))
+			name, checked := fmt.Sprint("nobody", down), 0
+			for i := range 20 {
+				if up := i % len(w.nodes); up != down && client.StatusOf(errorOf(w.as(visitor, up).LogIn(w.t.Context(), name, townPassword))) != http.StatusTooManyRequests {
+					checked++
+				}
+			}
+			w.same("10", checked)
+			w.start(down)
+			w.converge()
+			w.rest() // until no node avoids it any more
+		}
+	})
+}
+
+func TestARouteThatIgnoresTheTokenIsNotForwardedByIt(t *testing.T) {
+	scattered.inTown(t, func(w *town) {
+		register := func(token string) int {
+			return w.sendForm(0, token, "POST", "/api/v1/apps", nil, "client_name", "Owl", "redirect_uris", oauthRedirect).Code
+		}
+		for range 100 {
+			register("")
+		}
+		w.same("429 429", register(""), register(w.tokens["ada"]))
+	})
+}
+
+func TestTheTokenOfAPendingAccountIsForbiddenUntilItIsApproved(t *testing.T) {
+	scattered.inTown(t, func(w *town) {
+		app := w.registerOAuthApp()
+		w.done(w.as(operator, 0).ChangeSettings(w.t.Context(), social.SettingsPatch{SignUp: new(social.SignUpApproval)}))
+		w.rest()
+		signUp := func(name string) string {
+			return app.token(app.ownToken(), "/api/v1/accounts", "username", name, "password", townPassword, "agreement", "true")
+		}
+		verify := func(token string) *httptest.ResponseRecorder {
+			return w.sendForm(0, token, "GET", "/api/v1/accounts/verify_credentials", nil)
+		}
+		eve, revoked := signUp("eve"), signUp("dan")
+		app.post(0, "", "/oauth/revoke", nil, "token", revoked)
+		w.same("403 true 401", verify(eve).Code, strings.Contains(verify(eve).Body.String(), "approval"), verify(revoked).Code)
+		w.moderate(0, social.NewAction{Action: social.ActApprove, User: "@eve"})
+		w.same("200", verify(eve).Code)
+	})
+}
+
+func TestAnAppsOwnTokenReadsWhatAVisitorReads(t *testing.T) {
+	scattered.inTown(t, func(w *town) {
+		app := w.registerOAuthApp()
+		own, public := app.ownToken(), w.says("ada", 0, "hello")
+		private := sure(w.as("ada", 0).Post(w.t.Context(), client.NewPost{Text: "psst", Visibility: social.Followers})).ID
+		status := func(token, path string) int { return w.sendForm(0, token, "GET", path, nil).Code }
+		for path, want := range map[string]int{
+			"/v1/timelines/public": 200, "/v1/users/@ada": 200, "/v1/posts/" + public: 200, "/v1/search?q=hello": 200,
+			"/v1/posts/" + private: 404, "/v1/timelines/home": 401, "/v1/users/me": 401,
+		} {
+			w.same(fmt.Sprint(path, " ", want, want), path, status("", path), status(own, path))
+		}
+		app.post(0, "", "/oauth/revoke", nil, "token", own)
+		w.same("401 401", status(own, "/v1/users/@ada"), status(own+"x", "/v1/users/@ada"))
+	})
+}
+
+func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
+	scattered.inTown(t, func(w *town) {
+		ctx, post := w.t.Context(), w.says("ada", 0, "hello")
+		w.join("eve", "dan")
+		act := func(name, path string) { w.sendForm(0, w.tokens[name], "POST", "/api/v1/"+path, new(any)) }
+		account := func(name string) string { return "accounts/" + sure(w.as(visitor, 0).User(ctx, "@"+name)).ID }
+		lists := func(viewer, path, want string) {
+			w.t.Helper()
+			var accounts []struct{ Username string }
+			w.sendForm(0, w.tokens[viewer], "GET", "/api/v1/"+path, &accounts)
+			var names []string
+			for _, a := range accounts {
+				names = append(names, a.Username)
+			}
+			slices.Sort(names)
+			w.same(fmt.Sprintf("%s %s [%s]", viewer, path, want), viewer, path, names)
+		}
+		ada := account("ada")
+		for _, name := range []string{"bob", "dan", "mia"} {
+			act(name, ada+"/follow")
+			act("ada", account(name)+"/follow")
+			act(name, "statuses/"+post+"/favourite")
+			act(name, "statuses/"+post+"/reblog")
+		}
+		act("eve", account("mia")+"/follow")
+		act("eve", account("bob")+"/mute")
+		act("dan", account("eve")+"/block")
+		act("ada", account("bob")+"/mute")
+		w.rest()
+		for _, path := range []string{ada + "/followers", ada + "/following", "statuses/" + post + "/favourited_by", "statuses/" + post + "/reblogged_by"} {
+			lists(visitor, path, "bob dan mia")
+			lists("eve", path, "mia")
+			lists("eve", path+"?limit=1", "mia") // hidden accounts take no place on a page
+		}
+		lists("ada", ada+"/followers", "bob dan mia")
+		lists("eve", "directory", "ada eve mia")
+		lists("eve", "accounts/search?q=bob", "bob")
+		w.same("true", strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", "/v1/posts/"+post+"/likes", nil).Body.String(), `"bob"`))
+
+		familiar := func() bool {
+			path := "/api/v1/accounts/familiar_followers?id[]=" + strings.TrimPrefix(ada, "accounts/")
+			return strings.Contains(w.sendForm(0, w.tokens["eve"], "GET", path, new(any)).Body.String(), `"mia"`)
+		}
+		w.same("true", familiar())
+		act("ada", account("eve")+"/block")
+		lists("eve", ada+"/followers", "")
+		lists("eve", ada+"/following", "")
+		w.same("false", familiar())
+	})
+}
+
+// busyPushService asks for a pause of ten minutes after each message, and reports when each came.
+type busyPushService chan time.Time
+
+func (b busyPushService) Send(context.Context, webhooks.Request) (webhooks.Reply, error) {
+	b <- time.Now()
+	return webhooks.Reply{Status: http.StatusTooManyRequests, RetryAfter: 10 * time.Minute}, nil
+}
+
+func TestAPushMessageWaitsForRetryAfter(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, service := scattered.open(t, lan, nil), make(busyPushService, 100)
+		s.configure = func(_ *config.Config, deps *node.Deps) { deps.Webhooks = service }
+		s.run(func(s *simulation) {
+			w := &town{s, map[string]string{}}
+			w.join("ada", "bob")
+			key := base64.RawURLEncoding.EncodeToString(sure(ecdh.P256().GenerateKey(rand.Reader)).PublicKey().Bytes())
+			w.sendForm(0, w.tokens["ada"], "POST", "/api/v1/push/subscription", new(any), "subscription[endpoint]", "https://push.example/device",
+				"subscription[keys][p256dh]", key, "subscription[keys][auth]", strings.Repeat("A", 22), "data[alerts][mention]", "true")
+			w.rest()
+			w.says("bob", 0, "hello @ada")
+			var waiting struct{ Items []social.Job }
+			w.sendForm(0, w.tokens["ada"], "GET", "/v1/queues/"+social.PushQueue+"/jobs?state=waiting", &waiting)
+			if len(service) != 1 || len(waiting.Items) != 1 {
+				t.Fatalf("%d messages were sent, and these wait: %+v", len(service), waiting.Items)
+			}
+			job := waiting.Items[0]
+			w.same("10m0s the push service answered 429", job.RunAt.Sub(<-service).Round(time.Second), job.Error)
+		})
+	})
+}
