@@ -132,9 +132,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return err
 	}
+	homes := n.startHomes()
 	accounts, err = users.New(users.Config{
 		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Mixed: mixed, Ended: n.logInEnded,
-		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail,
+		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
 	})
 	if err != nil {
 		return fmt.Errorf("users: %w", err)
@@ -195,7 +196,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	gw, err := gateway.New(gateway.Config{
 		Users: accounts, OperatorToken: n.deps.Secret.OperatorToken(), MaxInFlight: n.cfg.MaxInFlight, TrustedProxies: n.cfg.Proxies(),
-		Cluster: &gateway.Cluster{Transport: n.deps.Transport, Homes: n.startHomes(), AccountOf: accounts.AccountOf, Draining: n.draining.Load},
+		Cluster: &gateway.Cluster{Transport: n.deps.Transport, Homes: homes, AccountOf: accounts.AccountOf, Draining: n.draining.Load},
 		Log:     n.log, Tracer: n.tracer, Metrics: metrics,
 	})
 	if err != nil {
@@ -209,6 +210,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	n.startOperator(metrics, texts, func(p store.Partition) bool { return indexer.Ready(p) && counter.Ready(p) })
 	talks := conversations.New(n.store, texts, accounts)
 	figures, census := n.startInsights()
+	grants := oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now})
 	api := httpapi.Config{
 		Users: accounts, Graph: relations, Posts: texts, Timelines: timelines, Previews: pages,
 		Publishing: publisher,
@@ -233,7 +235,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
 		SealKey:      n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
 		Log: n.log, Metrics: metrics, Process: n.deps.Process,
-		Gateway: gw, Encoder: encoder,
+		Gateway: gw, Encoder: encoder, Apps: grants,
 	}
 	if err := n.followLogIns(); err != nil {
 		return err
@@ -247,7 +249,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	apps, err := mastodon.New(mastodon.Config{
 		Gateway: gw, PublicURL: n.cfg.PublicURL, PostLimit: publisher.Limit, Now: n.deps.Now,
-		OAuth: oauth.New(oauth.Config{Rows: n.store, Users: accounts, Key: n.deps.Secret.Key("oauth"), Now: n.deps.Now}),
+		OAuth: grants,
 		Users: accounts, Graph: relations, Posts: texts, Publishing: publisher, Media: uploads, Timelines: timelines, Lists: kept,
 		Notifications: inbox, Search: finder, Trends: trending, Moderation: moderators, Jobs: n.jobs, Scheduler: later,
 		Filters: screens, Conversations: talks, Push: pushes, Live: n.live, Announce: n.logInEnded, Census: census, Version: Version(),
