@@ -128,10 +128,19 @@ func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 	})
 }
 
+// slowDepot takes time to write. Otherwise one node may finish a backup in the very instant in which
+// another looks whether one is due.
+type slowDepot struct{ archive.Depot }
+
+func (d slowDepot) Write(ctx context.Context, name string, write func(archive.File) error) error {
+	time.Sleep(2 * time.Second)
+	return d.Depot.Write(ctx, name, write)
+}
+
 func TestBothSidesOfASplitBackUpAndOneNodeAfterwards(t *testing.T) {
 	t.Parallel()
 	v := newVault(t)
-	simulateBackedUp(t, 3, lan, v.of, func(s *simulation) {
+	simulateBackedUp(t, 3, lan, func(node int) archive.Depot { return slowDepot{v.of(node)} }, func(s *simulation) {
 		time.Sleep(time.Minute)
 		s.net.Partition([]p2p.NodeID{s.nodes[0].id}, []p2p.NodeID{s.nodes[1].id, s.nodes[2].id})
 		time.Sleep(backupEvery)
