@@ -74,6 +74,8 @@ type IndexRange struct {
 	After   string
 	Reverse bool
 	Limit   int
+	// KeysOnly says that the caller does not read the rows' values and fields, so they may be left out.
+	KeysOnly bool `cbor:",omitempty"`
 }
 
 // Coverage is the number of partitions that a query asked, and how many of them answered.

@@ -21,7 +21,9 @@ const (
 
 type fetchRequest struct {
 	Partition store.Partition `cbor:"1,keyasint"`
-	Missing   []byte          `cbor:"2,keyasint"` // a vector of the requested dots
+	Missing   []byte          `cbor:"2,keyasint"`           // a vector of the requested dots
+	Partial   bool            `cbor:"3,keyasint,omitempty"` // the sender understands fetchReply.Rest
+	Skip      int             `cbor:"4,keyasint,omitempty"` // how many rows of the only dot came with earlier pages
 }
 
 // fetchReply is a page: as many of the requested dots as fit, the rows that they touched
@@ -32,6 +34,9 @@ type fetchReply struct {
 	Rows    [][]byte `cbor:"2,keyasint"` // key, row
 	Dots    [][]byte `cbor:"3,keyasint"` // dot, touched rows
 	Pruned  bool     `cbor:"4,keyasint,omitempty"`
+	// Rest is how many rows of the last dot are left for further pages. A write is small, but
+	// the rows that it touched may have grown since.
+	Rest int `cbor:"5,keyasint,omitempty"`
 }
 
 var (
@@ -54,14 +59,22 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 	defer p.fetching.Unlock()
 	transfer := p.beginTransfer(peer, time.Now())
 	defer p.endTransfer()
-	for {
-		missing := p.missing(theirs)
+	_, trusts := p.context()
+	for last := (pageDot{}); ; {
+		missing, skip := p.missing(theirs), 0
 		if missing.Empty() {
 			return nil
 		}
+		if last.rest > 0 {
+			if !p.isStill(trusts) {
+				return errNotServing // the rows of the earlier pages may have been dropped
+			}
+			missing, skip = causal.NewVector(), len(last.touched)-last.rest
+			missing.Add(last.dot)
+		}
 		began := time.Now()
-		pg, err := s.fetchPage(ctx, peer, id, missing)
-		if errors.Is(err, errPruned) {
+		pg, err := s.fetchPage(ctx, peer, id, missing, skip)
+		if last = (pageDot{}); errors.Is(err, errPruned) {
 			if err := s.takeSnapshot(ctx, peer, id, transfer); err != nil {
 				return err
 			}
@@ -73,13 +86,14 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 		if len(pg.dots) == 0 {
 			return errNoProgress
 		}
+		last = pg.dots[len(pg.dots)-1]
 		if err := s.submit(ctx, pg); err != nil {
 			return err
 		}
 		if err := <-pg.done; err != nil {
 			return err
 		}
-		s.metrics.fetched.Add(float64(len(pg.dots)))
+		s.metrics.fetched.Add(float64(len(pg.dots) - min(last.rest, 1)))
 		s.metrics.fetchedBytes.Add(float64(pg.bytes))
 		transfer.note(len(pg.rows), pg.bytes)
 		s.yield(ctx, began)
@@ -101,11 +115,11 @@ const maxYield = 250 * time.Millisecond
 // errPruned is returned for dots that a peer has applied but no longer logs.
 var errPruned = errors.New("replica: a snapshot must come first")
 
-func (s *Store) fetchPage(ctx context.Context, peer p2p.NodeID, p store.Partition, missing *causal.Vector) (*page, error) {
+func (s *Store) fetchPage(ctx context.Context, peer p2p.NodeID, p store.Partition, missing *causal.Vector, skip int) (*page, error) {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	var reply fetchReply
-	request := fetchRequest{Partition: p, Missing: missing.Append(nil)}
+	request := fetchRequest{Partition: p, Missing: missing.Append(nil), Partial: true, Skip: skip}
 	if err := s.call(ctx, peer, protoFetch, request, &reply); err != nil {
 		return nil, err
 	}
@@ -116,8 +130,13 @@ func (s *Store) fetchPage(ctx context.Context, peer p2p.NodeID, p store.Partitio
 	if err != nil {
 		return nil, err
 	}
-	for _, d := range pg.dots {
-		if !missing.Contains(d.dot) {
+	for i := range pg.dots {
+		d := &pg.dots[i]
+		if d.skip = skip; i == len(pg.dots)-1 {
+			d.rest = reply.Rest
+		}
+		split := d.skip != 0 || d.rest != 0
+		if !missing.Contains(d.dot) || split && (d.rest < 0 || d.rest >= len(d.touched)-d.skip) {
 			return nil, errMalformed // otherwise the fetch might never end
 		}
 	}
@@ -148,7 +167,7 @@ func readPage(p store.Partition, reply fetchReply, partitionOf func(store.Slot) 
 				return nil, errMalformed
 			}
 		}
-		pg.dots = append(pg.dots, pageDot{dot, rows})
+		pg.dots = append(pg.dots, pageDot{dot: dot, touched: rows})
 		pg.bytes += int64(len(b))
 	}
 	return pg, nil
@@ -181,7 +200,7 @@ func readRows(p store.Partition, encoded [][]byte, partitionOf func(store.Slot) 
 // older than the rows but never newer, since a birth that is in the context but not yet
 // in the rows would look removed.
 func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchRequest) (fetchReply, error) {
-	if int(request.Partition) >= len(s.partitions) {
+	if int(request.Partition) >= len(s.partitions) || request.Skip < 0 {
 		return fetchReply{}, errMalformed
 	}
 	wanted, _, err := causal.ConsumeVector(request.Missing)
@@ -193,7 +212,7 @@ func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchReques
 		return fetchReply{Pruned: true}, nil
 	}
 	mine, trusts := p.context()
-	b := pageBuilder{partition: request.Partition, mine: mine, sent: map[store.Key]bool{}}
+	b := pageBuilder{partition: request.Partition, mine: mine, splits: request.Partial, skip: request.Skip, sent: map[store.Key]bool{}}
 	b.reply.Context = b.mine.Append(nil)
 	err = s.engine.View(func(snapshot store.Snapshot) error {
 		for _, replica := range wanted.Replicas() {
@@ -217,6 +236,8 @@ func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchReques
 type pageBuilder struct {
 	partition store.Partition
 	mine      *causal.Vector
+	splits    bool // the rows of a dot may be spread over pages
+	skip      int  // see fetchRequest.Skip
 	reply     fetchReply
 	sent      map[store.Key]bool // the keys in reply.Rows
 	bytes     int
@@ -249,9 +270,14 @@ func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []b
 	if err != nil {
 		return err
 	}
-	for _, r := range rows {
-		if b.sent[r.key] {
+	size := 0
+	for i, r := range rows {
+		if i < b.skip || b.sent[r.key] {
 			continue
+		}
+		if b.splits && size > store.MaxWrite { // more than maxPage, so this dot ends the page
+			b.reply.Rest = len(rows) - i
+			break
 		}
 		row, _, err := readRow(snapshot, r.key)
 		if err != nil {
@@ -261,6 +287,7 @@ func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []b
 		b.sent[r.key] = true
 		b.reply.Rows = append(b.reply.Rows, encoded)
 		b.bytes += len(encoded) + rowOverhead
+		size += len(encoded)
 	}
 	entry := appendTouched(causal.AppendDot(nil, dot), new(keyList), rows)
 	b.bytes += 2*len(entry) + dotOverhead // in the log of dots and in the change log

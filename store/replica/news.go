@@ -13,7 +13,7 @@ import (
 // not in seen. It also returns seen merged with everything that the answering owner has
 // applied, to be passed to the next call, on this node or any other. In whatever order
 // writes reach the owners, no row is returned twice or missed, except those beyond the
-// limit.
+// limit. The rows have their births, but no values or fields, so that they fit into one message.
 func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (news []store.Entry, now *causal.Vector, err error) {
 	p := s.partitionOf(r.Slot)
 	d := demandOf(ctx, p)
@@ -55,6 +55,9 @@ func (s *Store) newsLocal(p store.Partition, r store.Range, seen *causal.Vector)
 		}
 		return true
 	})
+	for i, e := range news {
+		news[i].Row = withoutValues(e.Row)
+	}
 	return news, now, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"grapevine/crdt"
@@ -252,6 +253,15 @@ func readEntry(key, value []byte) (store.Entry, error) {
 	return store.Entry{Key: k, Row: row}, err
 }
 
+// withoutValues returns only the dots and times of a row's births.
+func withoutValues(row crdt.Row) crdt.Row {
+	births := slices.Clone(row.Births)
+	for i := range births {
+		births[i].Value = nil
+	}
+	return crdt.Row{Births: births}
+}
+
 // scanIndexLocal reads this node's index for some partitions, which it must serve.
 func (s *Store) scanIndexLocal(r store.IndexRange, wanted []bool) ([]store.Entry, error) {
 	out, err := s.scanIndexHeld(r, func(slot store.Slot) bool { return wanted[s.partitionOf(slot)] })
@@ -285,6 +295,9 @@ func (s *Store) scanIndexHeld(r store.IndexRange, wanted func(store.Slot) bool) 
 			var row crdt.Row
 			if row, _, failed = readRow(snapshot, k); failed != nil {
 				return false
+			}
+			if r.KeysOnly {
+				row = withoutValues(row)
 			}
 			if row.Exists() {
 				out = append(out, store.Entry{Key: k, Row: row})

@@ -62,6 +62,18 @@ func (r *readReply) truncate() {
 // maxRead bounds the rows in one request to another node.
 const maxRead = 4096
 
+// fitting returns the first queries that fit into one request, given the bytes of their keys.
+func fitting[Q any](qs []Q, keyBytes func(Q) int) []Q {
+	const overhead = 64 // bytes of CBOR for each query, at most
+	size := 0
+	for i, q := range qs {
+		if size += keyBytes(q) + overhead; i == maxRead || size > p2p.MaxMessage/2 && i > 0 {
+			return qs[:i]
+		}
+	}
+	return qs
+}
+
 func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readRequest) (reply readReply, err error) {
 	if int(request.Partition) >= len(s.partitions) || len(request.Keys) > maxRead || len(request.Counted) > maxRead || len(request.ID) > store.MaxRequestID {
 		return readReply{}, errMalformed
@@ -217,18 +229,21 @@ func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, r
 	within, cancel := context.WithTimeout(ctx, readAttempt)
 	defer cancel()
 	err := s.call(within, node, protocol, request, reply)
+	if errors.Is(err, p2p.ErrTooLarge) { // a batch of long keys
+		return errTooMuch
+	}
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return fmt.Errorf("%w: no answer within %s", p2p.ErrUnreachable, readAttempt)
 	}
 	return err
 }
 
-// getRemote reads keys on another node, in as many requests as their rows need.
+// getRemote reads keys on another node, in as many requests as they and their rows need.
 func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, ks []store.Key) ([]crdt.Row, error) {
 	rows := make([]crdt.Row, 0, len(ks))
 	for len(rows) < len(ks) {
 		request := readRequest{Partition: p, Demand: d, Partial: true}
-		for _, k := range ks[len(rows):min(len(ks), len(rows)+maxRead)] {
+		for _, k := range fitting(ks[len(rows):], func(k store.Key) int { return len(k.Sort) }) {
 			request.Keys = append(request.Keys, appendKey(nil, k))
 		}
 		var reply readReply
@@ -250,9 +265,22 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 	return rows, nil
 }
 
-// countRemote counts ranges on another node.
+// countRemote counts ranges on another node, in as many requests as their keys need.
 func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, rs []store.Range) ([]int, error) {
 	defer untracked(ctx, s, groupOfRange, rs...)
+	counts := make([]int, 0, len(rs))
+	for len(counts) < len(rs) {
+		part := fitting(rs[len(counts):], func(r store.Range) int { return len(r.Prefix) + len(r.After) })
+		some, err := s.countPart(ctx, node, p, d, part)
+		if err != nil {
+			return nil, err
+		}
+		counts = append(counts, some...)
+	}
+	return counts, nil
+}
+
+func (s *Store) countPart(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, rs []store.Range) ([]int, error) {
 	var reply readReply
 	err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: rs}, &reply)
 	if err != nil || len(reply.Counts) == len(rs) {
@@ -271,32 +299,43 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 	return counts, nil
 }
 
-// scanRemote scans a range on another node, in as many requests as its rows need.
-func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, r store.Range) (all []store.Entry, _ error) {
+// scanRemote scans a range on another node.
+func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, r store.Range) ([]store.Entry, error) {
 	defer untracked(ctx, s, groupOfRange, r)
-	for part := r; ; part.After = all[len(all)-1].Key.Sort {
-		part.Limit = min(r.Limit-len(all), maxRead)
+	return s.scanPages(ctx, node, r.After, r.Limit, func(after string, limit int) readRequest {
+		part := r
+		part.After, part.Limit = after, limit
+		return readRequest{Partition: p, Demand: d, Range: &part}
+	})
+}
+
+// scanIndexRemote scans a share of an index on its node.
+func (s *Store) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRange) ([]store.Entry, error) {
+	return s.scanPages(ctx, sh.node, r.After, r.Limit, func(after string, limit int) readRequest {
+		part := r
+		part.After, part.Limit = after, limit
+		return readRequest{Index: &part, Wanted: sh.wanted, Needs: sh.needs}
+	})
+}
+
+// scanPages reads up to limit rows after a key from another node, in as many requests as they need.
+func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, limit int, page func(after string, limit int) readRequest) (all []store.Entry, _ error) {
+	for ; ; after = all[len(all)-1].Key.Sort {
+		asked := min(limit-len(all), maxRead)
+		request := page(after, asked)
+		request.Partial = true
 		var reply readReply
-		if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Range: &part, Partial: true}, &reply); err != nil {
+		if err := s.ask(ctx, node, request, &reply); err != nil {
 			return nil, err
 		}
 		found, err := reply.entries()
 		if err != nil {
 			return nil, err
 		}
-		if all = append(all, found...); len(found) == 0 || len(all) >= r.Limit || len(found) < part.Limit && !reply.More {
+		if all = append(all, found...); len(found) == 0 || len(all) >= limit || len(found) < asked && !reply.More {
 			return all, nil
 		}
 	}
-}
-
-func (s *Store) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRange) ([]store.Entry, error) {
-	var reply readReply
-	request := readRequest{Index: &r, Wanted: sh.wanted, Needs: sh.needs}
-	if err := s.ask(ctx, sh.node, request, &reply); err != nil {
-		return nil, err
-	}
-	return reply.entries()
 }
 
 // writeRequest is a client's write for the receiver to coordinate.

@@ -373,7 +373,7 @@ func (t *txn) applyPage(pg *page) error {
 		if ctx.Contains(d.dot) || faulty(dropMarksEarly) {
 			continue
 		}
-		for _, r := range d.touched {
+		for _, r := range d.inPage() {
 			if err := t.merge(r.key, ctx, crdt.Row{Removed: r.ended}, causal.Nothing{}); err != nil {
 				return err
 			}
@@ -385,7 +385,7 @@ func (t *txn) applyPage(pg *page) error {
 		}
 	}
 	for _, d := range pg.dots {
-		if !ctx.Contains(d.dot) {
+		if d.rest == 0 && !ctx.Contains(d.dot) {
 			t.enter(pg.partition, d.dot, d.touched)
 		}
 	}

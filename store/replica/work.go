@@ -155,7 +155,13 @@ type page struct {
 type pageDot struct {
 	dot     causal.Dot
 	touched []touched
+	// Earlier pages had the first skip of these rows, and later ones have the last rest. The dot
+	// is applied with the last of its rows.
+	skip, rest int
 }
+
+// inPage returns the touched rows that this page has.
+func (d pageDot) inPage() []touched { return d.touched[d.skip : len(d.touched)-d.rest] }
 
 func (pg *page) size() int64      { return pg.bytes }
 func (pg *page) finish(err error) { pg.done <- errors.Join(err, pg.err) }
@@ -177,7 +183,7 @@ func (pg *page) parts() []func(*txn) error {
 	var out []func(*txn) error
 	for i, d := range pg.dots {
 		part := &page{partition: pg.partition, theirs: pg.theirs, dots: pg.dots[i : i+1]}
-		for _, r := range d.touched {
+		for _, r := range d.inPage() {
 			if e, ok := rows[r.key]; ok {
 				part.rows = append(part.rows, e)
 				delete(rows, r.key)
