@@ -112,7 +112,7 @@ func (h *hub) scanPublic(ctx context.Context) {
 func (h *hub) newestPosts(ctx context.Context, since time.Time) (found []entry, full bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
-	rows, _, err := h.cfg.Store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyPost, Reverse: true, Limit: keep})
+	rows, _, err := h.cfg.Store.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyPost, Reverse: true, Limit: keep, KeysOnly: true})
 	if err != nil {
 		return nil, false, err
 	}

@@ -19,6 +19,10 @@ const (
 	maxLists = 1 << 17
 	// maxTold bounds the entries of one answer.
 	maxTold = 4000
+	// maxAnswer bounds its bytes, so that it fits into a message between nodes.
+	maxAnswer = 768 << 10
+	// maxEntry is more bytes than any entry has. The largest is a deletion with all its hashtags.
+	maxEntry = 20 << 10
 	// resumers bounds the lists of one request that are read concurrently.
 	resumers = 8
 )
@@ -164,11 +168,11 @@ func (h *hub) tellNews(ctx context.Context, s *session) ([]news, error) {
 	}
 }
 
-// collect takes the new entries of a session's tails, up to maxTold.
+// collect takes the new entries of a session's tails, up to maxTold and maxAnswer.
 func (h *hub) collect(s *session) []news {
 	var all []news
-	for told := 0; told < maxTold; {
-		t, c := h.next(s.w, keep)
+	for told, room := 0, maxAnswer; told < maxTold && room >= maxEntry; {
+		t, c := h.next(s.w, min(keep, room/maxEntry))
 		if t == nil {
 			return all
 		}
@@ -178,7 +182,7 @@ func (h *hub) collect(s *session) []news {
 			n.Now = encodeVector(c.next.seen)
 		}
 		all = append(all, n)
-		told += 1 + len(c.entries)
+		told, room = told+1+len(c.entries), room-n.size()
 		h.moveOn(t, c)
 	}
 	tell(s.w.woken)

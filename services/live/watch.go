@@ -56,6 +56,22 @@ type news struct {
 	Changes []change `cbor:"5,keyasint,omitempty"`
 }
 
+// size returns at least the bytes of the encoded news.
+func (n news) size() int {
+	const text, entry, change = 3, 40, 160 // the bytes of each, besides what is added below
+	size := entry + len(n.Now)
+	for _, e := range n.Entries {
+		size += entry + len(e.ID)
+	}
+	for _, c := range n.Changes {
+		size += change
+		for _, s := range slices.Concat(c.Mentions, c.Tags) {
+			size += text + len(s)
+		}
+	}
+	return size
+}
+
 var bounded = func() cbor.DecMode {
 	mode, err := cbor.DecOptions{MaxArrayElements: 131072, MaxNestedLevels: 8, UTF8: cbor.UTF8DecodeInvalid}.DecMode()
 	if err != nil {
