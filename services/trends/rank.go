@@ -24,6 +24,9 @@ const (
 	// maxWanted bounds the tags that a node is asked for by name. It has room for the
 	// answers of several nodes.
 	maxWanted = 5000
+	// maxNamed bounds the names in one request. With the longest tags, the answer still fits into
+	// a message between nodes.
+	maxNamed = 2000
 )
 
 // request asks a node for the tags of some partitions: those that are named, or those
@@ -156,7 +159,10 @@ func (s *Service) Tags(ctx context.Context, limit int) ([]social.TrendingTag, st
 		// A node may have left out tags that others returned: ask all nodes for all of
 		// these.
 		named := slices.Sorted(maps.Keys(tags))
-		tags, _, coverage, err = s.gather(ctx, named[:min(len(named), maxWanted)])
+		var second store.Coverage
+		if tags, _, second, err = s.gather(ctx, named[:min(len(named), maxWanted)]); second.Answered < coverage.Answered {
+			coverage = second
+		}
 	}
 	if err != nil {
 		return nil, coverage, fmt.Errorf("trends: %w", err)
@@ -194,7 +200,7 @@ func (s *Service) Histories(ctx context.Context, names []string) ([]social.TagHi
 func (s *Service) gather(ctx context.Context, named []string) (tags map[string]tagCount, more bool, _ store.Coverage, _ error) {
 	tags = map[string]tagCount{}
 	ask := func(ctx context.Context, node string, partitions []store.Partition) (answer, []store.Partition, error) {
-		a, err := s.ask(ctx, node, request{Partitions: partitions, Tags: named})
+		a, err := s.askInParts(ctx, node, request{Partitions: partitions, Tags: named})
 		return a, a.Unanswered, err
 	}
 	coverage, err := scatter.Gather(ctx, s.nodes, ask, func(a answer) {
@@ -204,6 +210,28 @@ func (s *Service) gather(ctx context.Context, named []string) (tags map[string]t
 		}
 	})
 	return tags, more, coverage, err
+}
+
+// askInParts is ask for any number of named tags.
+func (s *Service) askInParts(ctx context.Context, node string, r request) (answer, error) {
+	if len(r.Tags) <= maxNamed {
+		return s.ask(ctx, node, r)
+	}
+	var parts []answer
+	for some := range slices.Chunk(r.Tags, maxNamed) {
+		a, err := s.ask(ctx, node, request{Partitions: r.Partitions, Tags: some})
+		if err != nil {
+			return answer{}, err
+		}
+		if parts = append(parts, a); !slices.Equal(a.Unanswered, parts[0].Unanswered) {
+			return answer{}, fmt.Errorf("trends of %s: its partitions changed between two answers", node)
+		}
+	}
+	all := answer{Unanswered: parts[0].Unanswered}
+	for _, a := range parts {
+		all.Tags = append(all.Tags, a.Tags...)
+	}
+	return all, nil
 }
 
 func (s *Service) ask(ctx context.Context, node string, r request) (a answer, err error) {
