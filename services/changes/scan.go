@@ -390,6 +390,9 @@ func (p *part) isNew(row crdt.Row) bool {
 // belong.
 const maxBelow = 200
 
+// maxWithBelow is the size of an answer from which such rows are left to a snapshot, which has pages.
+const maxWithBelow = 2 * maxAnswer / 3
+
 // tellBelow tells of what belongs to a new account or list and was there before it: until then
 // it was nothing to the reader.
 func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
@@ -402,6 +405,9 @@ func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 			return err
 		}
 		for _, e := range rows {
+			if t.size >= maxWithBelow {
+				break
+			}
 			if e.Key.Family == schema.FamilyAuthorPost {
 				e.Key = schema.Post(schema.Other(e.Key))
 			}
@@ -409,7 +415,7 @@ func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 				return err
 			}
 		}
-		if len(rows) == maxBelow || t.size >= 2*maxAnswer/3 {
+		if len(rows) == maxBelow || t.size >= maxWithBelow {
 			p.mark.anew, *p.moved = true, true
 			return nil
 		}
