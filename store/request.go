@@ -47,6 +47,7 @@ type Request struct {
 	Writes bool
 
 	missed atomic.Bool
+	gaps   atomic.Uint64
 	began  atomic.Uint64
 
 	mu      sync.Mutex
@@ -108,6 +109,22 @@ func (r *Request) Miss() {
 
 // Missed reports whether Miss was called. Reads that another node serves do not tell.
 func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
+
+// NoteGap notes that a read found no owner of a partition, or that a query was not answered for all.
+func (r *Request) NoteGap() {
+	if r != nil {
+		r.gaps.Add(1)
+	}
+}
+
+// Gaps counts the calls of NoteGap. Services do without some of what they cannot read, so a
+// result may be incomplete if the count grew while it was made.
+func (r *Request) Gaps() uint64 {
+	if r == nil {
+		return 0
+	}
+	return r.gaps.Load()
+}
 
 // AllowsSubscriptions reports whether Subscriptions are good enough for a request, which may be nil.
 func (r *Request) AllowsSubscriptions() bool { return r != nil && r.Brief && r.Consistency == One }

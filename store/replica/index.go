@@ -57,6 +57,9 @@ func (s *Store) ScanIndex(ctx context.Context, r store.IndexRange) ([]store.Entr
 			}
 		}
 	}
+	if coverage.Answered < coverage.Asked {
+		store.RequestOf(ctx).NoteGap()
+	}
 	if coverage.Answered == 0 && failed == nil {
 		failed = store.ErrUnavailable
 	}

@@ -90,7 +90,8 @@ const gatherers = 16
 // one is run for a single query.
 func (m many[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	if qs := []Q{q}; !m.caches(ctx, qs) {
-		return m.at(m.s, ctx, m.s.partitionOf(m.group(q).slot()), qs)
+		as, err := m.at(m.s, ctx, m.s.partitionOf(m.group(q).slot()), qs)
+		return as, noteGap(ctx, err)
 	}
 	return m.run(ctx, []Q{q})
 }
@@ -128,7 +129,16 @@ func (m many[Q, A]) uncached(ctx context.Context, qs []Q) ([]A, error) {
 	if as, ok, err := m.here(ctx, qs); ok {
 		return as, err
 	}
-	return m.gather(ctx, qs, nil)
+	as, err := m.gather(ctx, qs, nil)
+	return as, noteGap(ctx, err)
+}
+
+// noteGap returns the error of a read, and tells the request if no owner answered.
+func noteGap(ctx context.Context, err error) error {
+	if errors.Is(err, store.ErrUnavailable) {
+		store.RequestOf(ctx).NoteGap()
+	}
+	return err
 }
 
 // here reads from this node's rows, and reports whether these were current before and after.

@@ -76,9 +76,19 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 	if p.MinID != "" {
 		cut.Cursor = newerCursor + above
 	}
-	page, err := fetch(cut)
-	if err != nil {
-		return nil, err
+	var page social.Page[T]
+	// Apps take an empty page for the end of the list, so look beyond a long run of hidden items.
+	for range maxPages {
+		if page, err = fetchComplete(c, cut, fetch); err != nil {
+			return nil, err
+		}
+		at := stoppedAt(page, id, cut)
+		if len(page.Items) > 0 || at <= above {
+			break
+		}
+		if cut.Cursor = at; p.MinID != "" {
+			cut.Cursor = newerCursor + at
+		}
 	}
 	items := slices.DeleteFunc(slices.Clone(page.Items), func(item T) bool { return id(item) <= above || below != "" && id(item) >= below })
 	if len(items) > 0 {
@@ -89,6 +99,49 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 		c.link(next, id(items[0]))
 	}
 	return items, nil
+}
+
+// stoppedAt returns the id at which a service stopped looking for the items of a page that is
+// not full, or "" if the page is full or the list has ended.
+func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.Cut) string {
+	newest, newer := strings.CutPrefix(cut.Cursor, newerCursor)
+	switch {
+	case len(page.Items) >= cut.Limit:
+		return ""
+	case !newer:
+		return page.Next
+	case len(page.Items) > 0:
+		newest = id(page.Items[0])
+	}
+	if at := strings.TrimPrefix(page.Prev, newerCursor); at > newest {
+		return at
+	}
+	return ""
+}
+
+// mergePages returns the page of the union of several lists, given the page of each. It ends where
+// the first of them stopped, because that list may have further items.
+func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Cut) social.Page[T] {
+	newer := strings.HasPrefix(cut.Cursor, newerCursor)
+	beyond := func(a, b string) bool { return newer && a > b || !newer && a < b }
+	var all []T
+	end, more := "", false
+	for _, page := range pages {
+		all, more = append(all, page.Items...), more || page.Next != ""
+		if at := stoppedAt(page, id, cut); at != "" && (end == "" || beyond(end, at)) {
+			end = at
+		}
+	}
+	merged := cutOut(slices.DeleteFunc(all, func(item T) bool { return end != "" && beyond(id(item), end) }), id, cut)
+	switch n := len(merged.Items); {
+	case n > 0 && more:
+		merged.Next = id(merged.Items[n-1])
+	case n == 0 && newer:
+		merged.Prev = newerCursor + end
+	case n == 0:
+		merged.Next = end
+	}
+	return merged
 }
 
 // cutOut returns a page of items that are in memory, in any order and with repetitions, as
@@ -142,7 +195,7 @@ func pageByOffset[T any](c *call, size pageSize, fetch func(social.Cut) (social.
 	if in.Offset >= maxPages*social.MaxPage {
 		return nil, nil
 	}
-	items, err := collect(in.Offset+p.Limit, fetch)
+	items, err := collect(in.Offset+p.Limit, func(cut social.Cut) (social.Page[T], error) { return fetchComplete(c, cut, fetch) })
 	return items[min(in.Offset, len(items)):], err
 }
 

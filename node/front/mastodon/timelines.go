@@ -89,20 +89,15 @@ func (f *Front) tagTimeline(c *call) (any, error) {
 	tags := append(foldTags([]string{c.Request.PathValue("tag")}), foldTags(in.Any)...)
 	filter := social.PostFilter{WithMedia: in.OnlyMedia, AllTags: strings.Join(foldTags(in.All), " "), NoTags: strings.Join(foldTags(in.None), " ")}
 	return c.timeline(func(cut social.Cut) (postPage, error) {
-		var all []*social.Post
-		more := false
+		var pages []postPage
 		for _, tag := range tags {
 			page, err := f.Timelines.Tagged(c.ctx, c.who, tag, filter, cut)
 			if err != nil {
 				return page, err
 			}
-			all, more = append(all, page.Items...), more || page.Next != ""
+			pages = append(pages, page)
 		}
-		page := cutOut(all, postID, cut)
-		if more && len(page.Items) > 0 {
-			page.Next = page.Items[len(page.Items)-1].ID
-		}
-		return page, nil
+		return mergePages(pages, postID, cut), nil
 	})
 }
 

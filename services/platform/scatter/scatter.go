@@ -58,8 +58,9 @@ func (t tries) has(node string, p store.Partition) bool {
 }
 
 // Gather gets one answer for each partition, from any node, and passes the answers to
-// take one after another. It returns how many partitions were answered for. It fails only
-// if none was: with store.ErrUnavailable, or with a node's error if ctx has ended.
+// take one after another. It returns how many partitions were answered for, and notes a gap in the
+// context's store.Request unless all were. It fails only if none was: with store.ErrUnavailable,
+// or with a node's error if ctx has ended.
 func Gather[A any](ctx context.Context, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
 	return GatherWithin(ctx, AskTime, nodes, ask, take)
 }
@@ -91,6 +92,9 @@ func GatherWithin[A any](ctx context.Context, askTime time.Duration, nodes Nodes
 			missing = without(coverage.Asked, missing, sh.partitions, sh.unanswered)
 		}
 		coverage.Answered += left - len(missing)
+	}
+	if coverage.Answered < coverage.Asked {
+		store.RequestOf(ctx).NoteGap()
 	}
 	if coverage.Answered == 0 {
 		if failed == nil || ctx.Err() == nil {
