@@ -1,0 +1,342 @@
+package node_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"image"
+	"image/png"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"grapevine/node"
+	"grapevine/node/client"
+	"grapevine/node/config"
+	"grapevine/services/objects"
+	"grapevine/services/social"
+	"grapevine/store"
+	"grapevine/store/memdb"
+)
+
+// addEdge starts an edge node, and returns its number.
+func (s *simulation) addEdge() int {
+	s.configure = func(cfg *config.Config, _ *node.Deps) { cfg.Edge = true }
+	s.nodes = append(s.nodes, &simulated{id: "edge", db: memdb.New()})
+	edge := len(s.nodes) - 1
+	s.start(edge)
+	s.configure = nil
+	<-s.nodes[edge].Store().Serving()
+	return edge
+}
+
+func TestOneAccountsLongPostsDoNotEmptyThePublicTimeline(t *testing.T) {
+	t.Parallel()
+	sharded.simulate(t, lan, func(s *simulation) {
+		ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
+		public := s.post(0, bob, "hello")
+		for range 95 {
+			s.publish(0, ada, strings.Repeat("🍇", social.MaxText), "", social.Followers)
+		}
+		s.converge()
+		for i := range s.addEdge() + 1 {
+			var page client.Gathered[social.Post]
+			s.expect(http.StatusOK, i, nil, "GET", "/v1/timelines/public", nil, &page)
+			if len(page.Items) != 1 || page.Shards.Answered != page.Shards.Asked {
+				t.Errorf("node %d shows %d posts of %+v", i, len(page.Items), page.Shards)
+			}
+			if got := s.appSees(i, nil, "/api/v1/timelines/public"); !slices.Equal(got, []string{public}) {
+				t.Errorf("node %d shows an app %v", i, got)
+			}
+		}
+	})
+}
+
+// overPage is the length of a list with a full page and a next one.
+const overPage = social.MaxPage + 1
+
+// longest returns the nth of many different texts of some characters. These take four bytes each
+// if n is even, and six in JSON if it is odd.
+func longest(n, characters int) string {
+	return string(rune(0x20000+n)) + strings.Repeat([]string{"🍇", "<"}[n%2], characters-1)
+}
+
+// longestTag returns the nth hashtag of the greatest size.
+func longestTag(n int) string {
+	return string(rune(0x20000+n)) + strings.Repeat("𠀀", social.MaxTag-1)
+}
+
+// longestJSON returns a JSON string of some bytes.
+func longestJSON(size int) json.RawMessage { return []byte(`"` + strings.Repeat("<", size-2) + `"`) }
+
+// repeated returns the n values that of makes.
+func repeated[T any](n int, of func(int) T) (all []T) {
+	for i := range n {
+		all = append(all, of(i))
+	}
+	return all
+}
+
+type fields = map[string]any
+
+// accepted sends a request with compact JSON to node 0, and returns the id in the reply, if any.
+func (s *simulation) accepted(who *account, method, path string, body any) string {
+	s.t.Helper()
+	var b strings.Builder
+	if encoder := json.NewEncoder(&b); body != nil {
+		encoder.SetEscapeHTML(false)
+		if err := encoder.Encode(body); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	w := s.send(0, who, method, path, b.String())
+	if w.Code >= http.StatusMultipleChoices {
+		s.t.Fatalf("%s %.80s: %d %.300s", method, path, w.Code, w.Body)
+	}
+	var made struct{ ID string }
+	_ = json.Unmarshal(w.Body.Bytes(), &made) // many replies have no body
+	return made.ID
+}
+
+// hasItems reads a list of /v1 through node 0, in the largest pages, until it has at least some items.
+func (s *simulation) hasItems(who *account, path string, want int) {
+	s.t.Helper()
+	if !strings.Contains(path, "?") {
+		path += "?"
+	}
+	s.eventually(fmt.Sprintf("%.60s is complete", path), func() error {
+		got := 0
+		for cursor := ""; got < want; {
+			var page struct {
+				Items  []struct{}
+				Next   string
+				Shards store.Coverage
+			}
+			s.expect(http.StatusOK, 0, who, "GET", path+"&limit=100&cursor="+url.QueryEscape(cursor), nil, &page)
+			if got, cursor = got+len(page.Items), page.Next; page.Shards.Answered < page.Shards.Asked || cursor == "" && got < want {
+				time.Sleep(10 * time.Second) // each attempt reads megabytes
+				return fmt.Errorf("%d of %d items, %+v", got, want, page.Shards)
+			}
+		}
+		return nil
+	})
+}
+
+func TestEveryFeatureWorksWithItsLargestInputThroughANodeWithoutData(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it moves hundreds of megabytes")
+	}
+	t.Parallel()
+	for name, test := range map[string]func(*simulation){
+		"posts": largestPosts, "accounts": largestAccounts, "moderation": largestReports,
+		"settings": largestSettings, "messages": largestMessages, "jobs": largestJobs, "objects": largestObjects,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sharded.simulate(t, lan, test)
+		})
+	}
+}
+
+func largestPosts(s *simulation) {
+	ada := s.signUp(0, "ada")
+	name := func(n int) string { return fmt.Sprintf("u%0*d", social.MaxUsername-1, n) }
+	bob := repeated(social.MaxMentions, func(n int) *account { return s.signUp(0, name(n)) })[0]
+	s.accepted(bob, "PUT", "/v1/users/me/following/"+ada.ID, nil)
+	list := s.accepted(bob, "POST", "/v1/lists", fields{"title": "ada"})
+	s.accepted(bob, "PUT", "/v1/lists/"+list+"/members/"+ada.ID, nil)
+	var picture bytes.Buffer
+	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 3, 2))); err != nil {
+		s.t.Fatal(err)
+	}
+	text := func(n, mentions, tags int) string {
+		links := " wine @" + strings.Join(repeated(mentions, name), " @") + " #" + strings.Join(repeated(tags, longestTag), " #")
+		return longest(n, social.MaxText-len([]rune(links))) + links
+	}
+	var first string
+	for n := range overPage {
+		post := fields{"text": text(n, 1, 1), "content_warning": longest(n, social.MaxWarning)}
+		if n >= overPage-4 { // these are slow
+			post["text"] = text(n, social.MaxMentions, social.MaxTags)
+			post["media"] = repeated(social.MaxPictures, func(int) string {
+				return s.submit(http.StatusCreated, 0, ada, "/v1/media?description="+url.QueryEscape(longest(n, social.MaxDescription)), picture.Bytes())
+			})
+		} else {
+			options := repeated(social.MaxOptions, func(i int) string { return longest(n+2*i, social.MaxOption) })
+			post["poll"] = fields{"options": options, "ends_at": time.Now().Add(24 * time.Hour)}
+		}
+		if n > 0 {
+			post["reply_to"], post["quote"] = first, first
+		}
+		id := s.accepted(ada, "POST", "/v1/posts", post)
+		if n == 0 {
+			first = id
+		}
+		s.accepted(bob, "PUT", "/v1/posts/"+id+"/bookmark", nil)
+	}
+	edited := s.accepted(bob, "POST", "/v1/posts", fields{"text": "first", "visibility": "followers"})
+	const edits = 60 // more than fit into a message; fan-out reads all of them for each
+	for n := range edits {
+		s.accepted(bob, "PATCH", "/v1/posts/"+edited, fields{"text": longest(2*n, social.MaxText)})
+	}
+	s.hasItems(bob, "/v1/posts/"+edited+"/history", edits)
+	tag := url.PathEscape(longestTag(0))
+	for _, path := range []string{
+		"/v1/timelines/home", "/v1/timelines/public", "/v1/timelines/mentions", "/v1/timelines/tags/" + tag, "/v1/timelines/lists/" + list,
+		"/v1/users/@ada/posts", "/v1/bookmarks", "/v1/notifications", "/v1/search?q=wine",
+	} {
+		s.hasItems(bob, path, overPage)
+	}
+	s.hasItems(bob, "/v1/search?type=tags&q="+url.QueryEscape("𠀀"), 1)
+	for _, path := range []string{"/v1/trends/tags", "/v1/posts/" + first + "/thread?limit=100", "/api/v1/statuses/" + first + "/context", "/v1/users/me/export"} {
+		s.accepted(ada, "GET", path, nil)
+	}
+	for _, path := range []string{"timelines/home", "timelines/public", "timelines/tag/" + tag, "notifications"} { // too large to be forwarded
+		if got := s.appSees(0, bob, "/api/v1/"+path+"?limit=40"); len(got) != 40 {
+			s.t.Errorf("%.40s has %d items", path, len(got))
+		}
+	}
+	feed := s.publicFollower()
+	for _, step := range []struct {
+		action string
+		posts  int
+	}{{"warn", overPage}, {"suspend", 0}, {"restore", overPage}} {
+		s.accepted(theOperator(), "POST", "/v1/moderation/actions", fields{"action": step.action, "user": ada.ID, "reason": "wine"})
+		s.converge()
+		if feed.read(0, 0); feed.has(social.TypePost) != step.posts {
+			s.t.Errorf("after %s the change feed has %d posts, want %d", step.action, feed.has(social.TypePost), step.posts)
+		}
+	}
+}
+
+func largestAccounts(s *simulation) {
+	ada := s.signUp(0, "ada")
+	address := "https://example.org/" + strings.Repeat("&", social.MaxAvatar-20)
+	for n := range overPage {
+		who := s.signUp(0, fmt.Sprintf("u%0*d", social.MaxUsername-1, n))
+		s.accepted(who, "PATCH", "/v1/users/me", fields{
+			"display_name": longest(n, social.MaxDisplayName), "bio": longest(n, social.MaxBio), "avatar": address, "header": address,
+			"fields": repeated(social.MaxProfileFields, func(int) fields {
+				return fields{"name": longest(n, social.MaxFieldName), "value": longest(n, social.MaxFieldValue)}
+			}),
+		})
+		words := repeated(social.MaxMutedWords, func(i int) string { return longest(n+2*i, social.MaxPhrase) })
+		s.accepted(who, "PUT", "/v1/users/me/muted-words", fields{"words": words})
+		s.accepted(who, "PUT", "/v1/users/me/following/"+ada.ID, nil)
+	}
+	for _, path := range []string{"/v1/users", "/v1/users/@ada/followers", "/v1/search?type=users&q=u0"} {
+		s.hasItems(ada, path, overPage)
+	}
+	for _, path := range []string{"/api/v1/directory?", "/api/v1/accounts/" + ada.ID + "/followers?", "/api/v1/accounts/search?q=u0&"} {
+		if got := s.appSees(0, ada, path+"limit=80"); len(got) != 80 {
+			s.t.Errorf("%s has %d items", path, len(got))
+		}
+	}
+}
+
+func largestReports(s *simulation) {
+	const reason, comment = 500, 2000 // characters
+	ada, bob, operator := s.signUp(0, "ada"), s.signUp(0, "bob"), theOperator()
+	for n := range overPage {
+		post := s.accepted(ada, "POST", "/v1/posts", fields{"text": longest(n, social.MaxText), "content_warning": longest(n, social.MaxWarning)})
+		s.accepted(bob, "POST", "/v1/reports", fields{"post": post, "reason": longest(n, reason), "comment": longest(n, comment)})
+	}
+	s.hasItems(operator, "/v1/moderation/reports", overPage)
+	for n := range overPage {
+		s.accepted(operator, "POST", "/v1/moderation/actions", fields{"action": "warn", "user": ada.ID, "reason": longest(n, comment)})
+	}
+	s.hasItems(operator, "/v1/moderation/log", overPage)
+	s.accepted(operator, "GET", "/v1/moderation/users/"+ada.ID, nil)
+	s.accepted(ada, "GET", "/v1/users/me", nil)
+}
+
+func largestSettings(s *simulation) {
+	ada := s.signUp(0, "ada")
+	for n := range social.MaxLists {
+		s.accepted(ada, "POST", "/v1/lists", fields{"title": longest(n, social.MaxListTitle)})
+	}
+	s.hasItems(ada, "/v1/lists", social.MaxLists)
+	for n := range social.MaxContentFilters {
+		keywords := repeated(social.MaxFilterEntries/social.MaxContentFilters, func(i int) fields { return fields{"keyword": longest(n+2*i, social.MaxPhrase)} })
+		s.accepted(ada, "POST", "/v1/filters", fields{"title": longest(n, social.MaxPhrase), "contexts": []string{"home"}, "keywords": keywords})
+	}
+	if got := s.appSees(0, ada, "/api/v2/filters"); len(got) != social.MaxContentFilters {
+		s.t.Errorf("%d filters", len(got))
+	}
+	for n := range social.MaxFollowedTags {
+		s.accepted(ada, "PUT", "/v1/followed-tags/"+url.PathEscape(longestTag(n)), nil)
+	}
+	s.post(0, ada, "hello")
+	s.homeShows(0, ada, "hello")
+	for n := range social.MaxWebhooks {
+		address := "https://example.org/" + strings.Repeat("&", social.MaxWebhookURL-20)
+		s.accepted(ada, "POST", "/v1/webhooks", fields{"url": address, "description": longest(n, social.MaxWebhookDescription), "events": []string{"*"}})
+	}
+	s.hasItems(ada, "/v1/webhooks", social.MaxWebhooks)
+}
+
+func largestMessages(s *simulation) {
+	ada, bob := s.signUp(0, "ada"), s.signUp(0, "bob")
+	channel := strings.Repeat("c", social.MaxChannel)
+	for n := range overPage {
+		s.accepted(ada, "POST", "/v1/notifications", fields{"channel": channel, "message": strings.Repeat("<", social.MaxMessage)})
+		s.accepted(ada, "POST", "/v1/posts", fields{"text": longest(n, social.MaxText), "visibility": "direct", "to": []string{bob.ID}})
+	}
+	s.hasItems(bob, "/v1/channels/"+channel, overPage)
+	var conversations page
+	s.hasItems(bob, "/v1/conversations", 1)
+	s.expect(http.StatusOK, 0, bob, "GET", "/v1/conversations", nil, &conversations)
+	s.hasItems(bob, "/v1/conversations/"+conversations.Items[0].ID+"/posts", overPage)
+}
+
+func largestJobs(s *simulation) {
+	ada := s.signUp(0, "ada")
+	queue := "/v1/queues/" + strings.Repeat("q", social.MaxQueueName)
+	for n := range overPage {
+		s.accepted(ada, "POST", queue+"/jobs", fields{"payload": longestJSON(social.MaxJobPayload), "key": fmt.Sprintf("%0*d", social.MaxJobKey, n)})
+	}
+	s.hasItems(ada, queue+"/jobs", overPage)
+	for done := 0; done < overPage; {
+		var leased struct{ Items []social.LeasedJob }
+		s.expect(http.StatusOK, 0, ada, "POST", queue+"/lease", fields{"max": social.MaxJobsLeased, "wait": 10}, &leased)
+		if done += len(leased.Items); len(leased.Items) == 0 {
+			s.t.Fatalf("only %d jobs were leased", done)
+		}
+		for _, job := range leased.Items {
+			s.accepted(ada, "POST", "/v1/jobs/"+job.ID+"/complete", fields{"lease": job.Lease, "result": longestJSON(social.MaxJobResult)})
+		}
+	}
+	s.hasItems(ada, queue+"/jobs?state=done", overPage)
+}
+
+func largestObjects(s *simulation) {
+	const page = 1000 // of S3
+	service, ctx := s.nodes[0].Objects(), store.WithRequest(s.t.Context(), &store.Request{})
+	name := strings.Repeat("b", social.MaxBucketName)
+	if err := service.CreateBucket(ctx, s.signUp(0, "ada").ID, name, nil); err != nil {
+		s.t.Fatal(err)
+	}
+	bucket := sure(service.Bucket(ctx, name))
+	var all []*objects.Deletion
+	for n := range page {
+		o := social.Object{Key: strings.Repeat(string(rune(0x20000+n)), social.MaxObjectKey/4)}
+		sure(service.Put(ctx, bucket, o, strings.NewReader(""), 1, nil, nil))
+		all = append(all, &objects.Deletion{Key: o.Key})
+	}
+	listed := 0
+	for query := (objects.Query{Limit: page}); listed == 0 || query.After != ""; {
+		listing := sure(service.List(ctx, bucket, query))
+		if listed, query.After = listed+len(listing.Objects), listing.Next; listed == 0 {
+			break
+		}
+	}
+	if err := service.Delete(ctx, bucket, all...); err != nil || listed != page {
+		s.t.Errorf("%d objects were listed, and deleting them gave %v", listed, err)
+	}
+	if left := sure(service.List(ctx, bucket, objects.Query{Limit: page})); len(left.Objects) > 0 {
+		s.t.Errorf("%d objects are left", len(left.Objects))
+	}
+}
