@@ -58,15 +58,15 @@ type news struct {
 
 // size returns at least the bytes of the encoded news.
 func (n news) size() int {
-	const text, entry, change = 3, 40, 160 // the bytes of each, besides what is added below
-	size := entry + len(n.Now)
+	const perText, perEntry, perChange = 3, 40, 160 // bytes besides the lengths that are added below
+	size := perEntry + len(n.Now)
 	for _, e := range n.Entries {
-		size += entry + len(e.ID)
+		size += perEntry + len(e.ID)
 	}
 	for _, c := range n.Changes {
-		size += change
+		size += perChange
 		for _, s := range slices.Concat(c.Mentions, c.Tags) {
-			size += text + len(s)
+			size += perText + len(s)
 		}
 	}
 	return size

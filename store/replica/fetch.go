@@ -60,7 +60,8 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 	transfer := p.beginTransfer(peer, time.Now())
 	defer p.endTransfer()
 	_, trusts := p.context()
-	for last := (pageDot{}); ; {
+	var last pageDot // of the previous page
+	for {
 		missing, skip := p.missing(theirs), 0
 		if missing.Empty() {
 			return nil
@@ -74,7 +75,8 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 		}
 		began := time.Now()
 		pg, err := s.fetchPage(ctx, peer, id, missing, skip)
-		if last = (pageDot{}); errors.Is(err, errPruned) {
+		if errors.Is(err, errPruned) {
+			last = pageDot{}
 			if err := s.takeSnapshot(ctx, peer, id, transfer); err != nil {
 				return err
 			}
