@@ -99,6 +99,10 @@ func TestManyHiddenPostsDoNotEndAListEarly(t *testing.T) {
 			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "x", "visibility": "followers"}, nil)
 		}
 		newer := s.post(0, ada, "newer")
+		var first page
+		if s.expect(http.StatusOK, 0, nil, "GET", "/v1/timelines/public", nil, &first); !slices.Equal(first.texts(), []string{"newer", "older"}) {
+			t.Errorf("the first page of the public timeline has %q", first.texts())
+		}
 		for _, path := range []string{"/api/v1/timelines/public", "/api/v1/accounts/" + ada.ID + "/statuses"} {
 			if got := s.appSees(0, nil, path+"?max_id="+newer); !slices.Equal(got, []string{older}) {
 				t.Errorf("%s has %v below the newer post, want %s", path, got, older)

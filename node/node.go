@@ -288,7 +288,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 		Router: n.deps.Router, Yield: n.deps.Yield,
 		Found: found(n.cfg, n.deps), Weight: n.cfg.Weight, Zone: n.cfg.Zone, Edge: n.cfg.Edge,
 		Indexed: schema.Indexed, Cached: cached, Stamp: schema.Stamp, WriteVersion: schema.WriteVersion, Invalidate: n.invalidate, Coordinated: n.coordinated,
-		Beside: n.blocks, KeepChanges: keptChanges,
+		Public: schema.Public, Beside: n.blocks, KeepChanges: keptChanges,
 		Now: n.deps.Now, Log: n.log, Metrics: metrics,
 	})
 	if err != nil {

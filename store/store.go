@@ -76,6 +76,9 @@ type IndexRange struct {
 	Limit   int
 	// KeysOnly says that the caller does not read the rows' values and fields, so they may be left out.
 	KeysOnly bool `cbor:",omitempty"`
+	// Public selects the rows that anybody may list. They have an index of their own, so that no number
+	// of other rows can crowd them out. Owners with wire 4 or less return the other rows too.
+	Public bool `cbor:",omitempty"`
 }
 
 // Coverage is the number of partitions that a query asked, and how many of them answered.

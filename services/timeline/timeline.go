@@ -146,7 +146,7 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 	f.Public = true
 	page, err := s.page(ctx, viewer, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 		entries, c, err := s.rows.ScanIndex(ctx, store.IndexRange{
-			Family: schema.FamilyPost, After: after, Reverse: older, Limit: limit,
+			Family: schema.FamilyPost, After: after, Reverse: older, Limit: limit, Public: true, KeysOnly: true,
 		})
 		if err != nil {
 			return nil, fmt.Errorf("read public posts: %w", err)

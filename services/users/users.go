@@ -237,9 +237,13 @@ func (s *Service) List(ctx context.Context, cut social.Cut) (social.Page[social.
 	var entries []store.Entry
 	page, err := schema.List[social.User]{
 		Scan: func(ctx context.Context, after string, limit int) (ids []string, err error) {
-			entries, coverage, err = s.rows.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, After: after, Reverse: true, Limit: limit})
+			var c store.Coverage
+			entries, c, err = s.rows.ScanIndex(ctx, store.IndexRange{Family: schema.FamilyUser, After: after, Reverse: true, Limit: limit})
 			if err != nil {
 				return nil, fmt.Errorf("list users: %w", err)
+			}
+			if coverage.Asked == 0 || c.Answered < coverage.Answered {
+				coverage = c // the worst of the page's scans
 			}
 			for _, e := range entries {
 				ids = append(ids, e.Key.Sort)

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/node/routing"
 	"grapevine/p2p"
@@ -47,6 +48,8 @@ type cluster struct {
 	invalidated atomic.Pointer[func(p2p.NodeID)]
 	// indexes, if not nil, replaces the indexed families of nodes that start.
 	indexes func(store.Family) bool
+	// public is Config.Public for nodes that start.
+	public func(store.Family, crdt.Row) bool
 }
 
 type node struct {
@@ -121,6 +124,7 @@ func (c *cluster) start(id p2p.NodeID) *node {
 		Transport: c.transport(net.Transport()), Broadcaster: checkedGossip{Broadcaster: net.Broadcaster(), cluster: c}, Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed,
+		Public:  c.public,
 		Stamp:   func(k store.Key) uint64 { return uint64(len(k.Sort)) + uint64(k.Slot%4) },
 		WriteVersion: func(f store.Family) int {
 			if f == recent {

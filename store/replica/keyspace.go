@@ -12,6 +12,7 @@ import (
 const (
 	spaceData    = 'd' // slot, family, sort      -> row
 	spaceIndex   = 'i' // family, sort            -> slot, for indexed families
+	spacePublic  = 'j' // family, sort            -> slot, for their public rows
 	spaceDots    = 'l' // partition, replica, seq -> rows touched and births ended by the dot
 	spaceChanges = 'c' // last seq of a commit    -> changes of the commit
 	spaceRecords = 'p' // partition               -> its record
@@ -23,9 +24,13 @@ const (
 	metaReplica = "replica" // this incarnation, 8 bytes
 	metaClock   = "clock"   // highest timestamp issued, 8 bytes
 	metaView    = "ring"    // the ring view
-	metaIndexed = "indexed" // the families that are completely indexed, one byte each
+	metaIndexed = "indexed" // the families that are completely indexed, one byte each, and publicIndexed
 	metaCursor  = "cursor/" // + consumer: 8 bytes
 )
+
+// publicIndexed says in metaIndexed that spacePublic is complete. No family has this number. A build that
+// does not maintain spacePublic removes the mark when it starts.
+const publicIndexed = 255
 
 var errMalformed = errors.New("replica: malformed message")
 
@@ -52,11 +57,15 @@ func parseDataKey(b []byte) (store.Key, error) {
 }
 
 func indexKey(family store.Family, sort string) []byte {
-	return appendIndexKey(make([]byte, 0, 2+len(sort)), family, sort)
+	return appendIndexKey(make([]byte, 0, 2+len(sort)), spaceIndex, family, sort)
 }
 
-func appendIndexKey(b []byte, family store.Family, sort string) []byte {
-	return append(append(b, spaceIndex, byte(family)), sort...)
+func publicKey(family store.Family, sort string) []byte {
+	return appendIndexKey(make([]byte, 0, 2+len(sort)), spacePublic, family, sort)
+}
+
+func appendIndexKey(b []byte, space byte, family store.Family, sort string) []byte {
+	return append(append(b, space, byte(family)), sort...)
 }
 
 func dotKey(p store.Partition, d causal.Dot) []byte { return appendDotKey(make([]byte, 0, 19), p, d) }

@@ -274,10 +274,14 @@ func (s *Store) scanIndexLocal(r store.IndexRange, wanted []bool) ([]store.Entry
 // scanIndexHeld reads this node's index for some slots.
 func (s *Store) scanIndexHeld(r store.IndexRange, wanted func(store.Slot) bool) ([]store.Entry, error) {
 	var out []store.Entry
-	prefix := indexKey(r.Family, "")
+	keyOf := indexKey
+	if r.Public {
+		keyOf = publicKey
+	}
+	prefix := keyOf(r.Family, "")
 	var after []byte
 	if r.After != "" {
-		after = indexKey(r.Family, r.After)
+		after = keyOf(r.Family, r.After)
 	}
 	err := s.engine.View(func(snapshot store.Snapshot) error {
 		var failed error

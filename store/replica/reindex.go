@@ -24,10 +24,9 @@ func (s *Store) reindex() error {
 	if err != nil || bytes.Equal(known, indexed) {
 		return wrapped("reading the index", err)
 	}
-	missing := func(f store.Family) bool { return s.cfg.Indexed(f) && bytes.IndexByte(known, byte(f)) < 0 }
 	for from := []byte(nil); ; {
 		var b store.Batch
-		if from, err = s.unindexed(&b, from, missing); err != nil {
+		if from, err = s.unindexed(&b, from, known); err != nil {
 			return wrapped("indexing", err)
 		}
 		if from == nil {
@@ -45,8 +44,8 @@ func (s *Store) reindex() error {
 }
 
 // unindexed adds the index entries of rows from a key on to a batch, as many as fit. It
-// returns the key to continue with, or nil at the end.
-func (s *Store) unindexed(b *store.Batch, from []byte, missing func(store.Family) bool) (next []byte, err error) {
+// returns the key to continue with, or nil at the end. Known is the value of metaIndexed.
+func (s *Store) unindexed(b *store.Batch, from, known []byte) (next []byte, err error) {
 	var bad error
 	err = s.engine.View(func(snapshot store.Snapshot) error {
 		return snapshot.Scan([]byte{spaceData}, from, false, func(key, value []byte) bool {
@@ -55,11 +54,8 @@ func (s *Store) unindexed(b *store.Batch, from []byte, missing func(store.Family
 				return false
 			}
 			var k store.Key
-			if k, bad = parseDataKey(key); bad == nil && missing(k.Family) {
-				var exists bool
-				if exists, bad = crdt.EncodedExists(value); exists {
-					b.Put(indexKey(k.Family, k.Sort), binary.BigEndian.AppendUint16(nil, uint16(k.Slot)))
-				}
+			if k, bad = parseDataKey(key); bad == nil && s.cfg.Indexed(k.Family) {
+				bad = s.indexStored(b, k, value, known)
 			}
 			return bad == nil
 		})
@@ -67,13 +63,33 @@ func (s *Store) unindexed(b *store.Batch, from []byte, missing func(store.Family
 	return next, errors.Join(err, bad)
 }
 
-// indexedFamilies returns the numbers of the families that this build indexes, ascending.
+// indexStored adds a stored row to the indexes that are not known to be complete.
+func (s *Store) indexStored(b *store.Batch, k store.Key, value, known []byte) error {
+	row, _, err := crdt.ConsumeRow(value)
+	if err != nil || !row.Exists() {
+		return err
+	}
+	slot := binary.BigEndian.AppendUint16(nil, uint16(k.Slot))
+	newFamily := bytes.IndexByte(known, byte(k.Family)) < 0
+	if newFamily {
+		b.Put(indexKey(k.Family, k.Sort), slot)
+	}
+	if s.cfg.Public != nil && (newFamily || bytes.IndexByte(known, publicIndexed) < 0) && s.cfg.Public(k.Family, row) {
+		b.Put(publicKey(k.Family, k.Sort), slot)
+	}
+	return nil
+}
+
+// indexedFamilies returns the value of metaIndexed once this build's indexes are complete.
 func (s *Store) indexedFamilies() []byte {
 	families := []byte{}
 	for f := range math.MaxUint8 + 1 {
 		if s.cfg.Indexed(store.Family(f)) {
 			families = append(families, byte(f))
 		}
+	}
+	if s.cfg.Public != nil {
+		families = append(families, publicIndexed)
 	}
 	return families
 }

@@ -172,7 +172,7 @@ func (t *txn) drop(k store.Key) {
 	t.stale = append(t.stale, k)
 	t.batch.Delete(dataKey(k))
 	if t.s.cfg.Indexed(k.Family) {
-		t.batch.Delete(indexKey(k.Family, k.Sort))
+		t.unindex(k)
 	}
 }
 
@@ -453,12 +453,25 @@ func (t *txn) put(k store.Key, r *staged) {
 	grown.marks += one(len(r.row.Removed) > 0) - one(r.marked)
 	if exists := r.row.Exists(); exists != r.existed && t.s.cfg.Indexed(k.Family) {
 		if exists {
-			key := t.keep(appendIndexKey(t.bytes, k.Family, k.Sort))
-			t.batch.Put(key, t.keep(binary.BigEndian.AppendUint16(t.bytes, uint16(k.Slot))))
+			t.index(k, r.row)
 		} else {
-			t.batch.Delete(indexKey(k.Family, k.Sort))
+			t.unindex(k)
 		}
 	}
+}
+
+// index adds a new row of an indexed family to the indexes.
+func (t *txn) index(k store.Key, row crdt.Row) {
+	slot := t.keep(binary.BigEndian.AppendUint16(t.bytes, uint16(k.Slot)))
+	t.batch.Put(t.keep(appendIndexKey(t.bytes, spaceIndex, k.Family, k.Sort)), slot)
+	if t.s.cfg.Public != nil && t.s.cfg.Public(k.Family, row) {
+		t.batch.Put(t.keep(appendIndexKey(t.bytes, spacePublic, k.Family, k.Sort)), slot)
+	}
+}
+
+func (t *txn) unindex(k store.Key) {
+	t.batch.Delete(indexKey(k.Family, k.Sort))
+	t.batch.Delete(publicKey(k.Family, k.Sort))
 }
 
 func one(b bool) int {

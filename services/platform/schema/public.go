@@ -1,0 +1,21 @@
+package schema
+
+import (
+	"grapevine/crdt"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// Public reports whether store.IndexRange.Public selects a row: it is a public post, and no repost.
+// Neither changes while a post exists.
+func Public(f store.Family, row crdt.Row) bool {
+	if f != FamilyPost {
+		return false
+	}
+	if _, repost := row.Field(FieldRepostOf); repost {
+		return false
+	}
+	var rec postRecord
+	value, err := birthValue(row)
+	return err == nil && decode(value, &rec, &rec.Version, postVersion) == nil && rec.Visibility == visibilityNumber(social.Public)
+}
