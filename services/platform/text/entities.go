@@ -45,11 +45,15 @@ const Signs = "@#＠﹫＃﹟"
 // User: whether somebody has the name is the caller's to find out.
 //
 // Hashtags follow UAX #31, section 6, with letters, marks, digits and _ of any script. An
-// @ or # within a link, an e-mail address or a word names nothing.
-func Entities(s string) []Entity {
-	f := finder{text: s, before: ' '}
+// @ or # within a link, an e-mail address or a word names nothing. An address such as
+// @ada@example.org is a mention only if it is on one of the hosts.
+func Entities(s string, hosts ...string) []Entity {
+	f := finder{text: s, hosts: hosts, before: ' '}
 	if mayLink(s) {
 		for _, l := range links(s, MaxEntities) {
+			if l.url == "" && isLocal(s[l.start:l.end], hosts) {
+				continue
+			}
 			f.scan(l.start)
 			f.add(Entity{Type: Link, URL: l.url}, l.start, l.end)
 			f.at, f.before = l.end, 'x'
@@ -109,6 +113,18 @@ func NamesOf(found []Entity) []string {
 	return names
 }
 
+// UsersOf returns the ids of the users whom entities mention, without duplicates: during a
+// rename, both names belong to one account.
+func UsersOf(found []Entity) []string {
+	var ids []string
+	for _, e := range found {
+		if e.User != "" && !slices.Contains(ids, e.User) {
+			ids = append(ids, e.User)
+		}
+	}
+	return ids
+}
+
 // Leading returns the entities that lead somewhere, given the ids of the users whom names
 // stand for. It drops mentions of others.
 func Leading(found []Entity, users map[string]string) []Entity {
@@ -127,6 +143,7 @@ func Leading(found []Entity, users map[string]string) []Entity {
 // finder reads a text from its beginning to its end.
 type finder struct {
 	text   string
+	hosts  []string
 	at     int  // bytes read
 	before rune // the character before at
 	found  []Entity
@@ -147,8 +164,8 @@ func (f *finder) scan(to int) {
 		switch r {
 		case '@', '＠', '﹫':
 			if n := f.name(start, rest); n > 0 {
-				f.at += n
-				f.add(Entity{Type: Mention, Username: strings.ToLower(rest[:n])}, start, f.at)
+				f.at += n + atHost(rest[n:], f.hosts)
+				f.add(Entity{Type: Mention, Username: Username(rest[:n])}, start, f.at)
 			}
 		case '#', '＃', '﹟':
 			if n := f.tag(start, rest); n > 0 {
@@ -188,8 +205,14 @@ func (f *finder) name(start int, rest string) int {
 	if r, _ := utf8.DecodeLastRuneInString(before); before != "" && spaced(r) {
 		return 0
 	}
-	n := span(rest, func(r rune) bool { return r < utf8.RuneSelf && (spaced(r) || r == '_') })
+	first, _ := utf8.DecodeRuneInString(rest)
+	n := span(rest, func(r rune) bool {
+		return (r < utf8.RuneSelf || fullWidth(r)) && spaced(r) || r == '_' || r == '＿' && fullWidth(first)
+	})
 	after := rest[n:]
+	if atHost(after, f.hosts) > 0 {
+		return n
+	}
 	if r, _ := utf8.DecodeRuneInString(after); spaced(r) || hasDomain(after) {
 		return 0
 	}
@@ -198,6 +221,9 @@ func (f *finder) name(start int, rest string) int {
 	}
 	return n
 }
+
+// fullWidth reports whether a character is the wide form of an ASCII one, as East Asian keyboards type it.
+func fullWidth(r rune) bool { return r >= '！' && r <= '～' }
 
 // hasDomain reports whether a text that follows a name goes on with @ and a host's name.
 func hasDomain(s string) bool {

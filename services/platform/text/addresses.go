@@ -1,0 +1,99 @@
+package text
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// An address is a username with the host of its server, as in @ada@example.org. A host may have a
+// port, which an address may leave out.
+
+// atSigns are the characters that separate the parts of an address.
+const atSigns = "@＠﹫"
+
+// LocalName returns the username in an address on one of the hosts, with or without its first @.
+// It returns false for anything else.
+func LocalName(address string, hosts ...string) (string, bool) {
+	address = strings.TrimLeft(address, atSigns)
+	i := strings.IndexAny(address, atSigns)
+	if i <= 0 || atHost(address[i:], hosts) != len(address)-i {
+		return "", false
+	}
+	return address[:i], true
+}
+
+// HostsOf returns the hosts of the mentions in a text that are written as addresses.
+func HostsOf(s string, found []Entity) (hosts []string) {
+	var chars []rune
+	for _, e := range found {
+		if e.Type != Mention || e.End-e.Start <= len("@")+len(e.Username) {
+			continue
+		}
+		if chars == nil {
+			chars = []rune(s)
+		}
+		if e.End > len(chars) {
+			break
+		}
+		parts := strings.FieldsFunc(string(chars[e.Start:e.End]), isAt)
+		if len(parts) == 2 && !slices.Contains(hosts, parts[1]) {
+			hosts = append(hosts, parts[1])
+		}
+	}
+	return hosts
+}
+
+var anyAddress = regexp.MustCompile(`(?:^|[^\w/=])([@＠﹫][\w.-]+[@＠﹫][\pL\pN-]+(?:\.[\pL\pN-]+)+)`)
+
+// FirstAddress returns the first address in a text, on whatever host, or "".
+func FirstAddress(s string) string {
+	if found := anyAddress.FindStringSubmatch(s); found != nil {
+		return found[1]
+	}
+	return ""
+}
+
+func isAt(r rune) bool { return strings.ContainsRune(atSigns, r) }
+
+// atHost returns the length of the @ and the host at the beginning of s, or 0 unless it is one of hosts.
+func atHost(s string, hosts []string) (n int) {
+	r, size := utf8.DecodeRuneInString(s)
+	if !isAt(r) {
+		return 0
+	}
+	s = s[size:]
+	for _, host := range hosts {
+		for _, h := range [...]string{host, (&url.URL{Host: host}).Hostname()} {
+			if h != "" && len(s) >= len(h) && strings.EqualFold(s[:len(h)], h) && endsHost(s[len(h):]) {
+				n = max(n, size+len(h))
+			}
+		}
+	}
+	return n
+}
+
+// endsHost reports whether a text that follows a host's name adds nothing to that name, and no port.
+func endsHost(after string) bool {
+	r, size := utf8.DecodeRuneInString(after)
+	next, _ := utf8.DecodeRuneInString(after[size:])
+	switch r {
+	case '.':
+		return !spaced(next)
+	case '-':
+		label := span(after, func(r rune) bool { return spaced(r) || r == '-' })
+		return strings.Trim(after[:label], "-") == ""
+	case ':':
+		return !unicode.IsDigit(next)
+	}
+	return !spaced(r)
+}
+
+// isLocal reports whether what links took for an address elsewhere ends with one on these hosts.
+func isLocal(address string, hosts []string) bool {
+	last := strings.LastIndexAny(address, atSigns)
+	return last > 0 && !strings.Contains(address, "/") && strings.ContainsAny(address[:last], atSigns) && atHost(address[last:], hosts) > 0
+}
