@@ -42,6 +42,9 @@ func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, 
 		}
 		return im.done, im.flush(ctx)
 	}
+	if kind != "" {
+		return im.done, social.InvalidField("type", "is %s, but the file is the export of a whole account; omit type to import all of it", kind)
+	}
 	lines := bufio.NewScanner(file)
 	lines.Buffer(make([]byte, 0, 64<<10), MaxLine)
 	for lines.Scan() {

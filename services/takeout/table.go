@@ -24,7 +24,11 @@ const accountColumn = "account address"
 
 var kindOfColumn = map[string]string{
 	"show boosts": typeFollowing, "notify on new posts": typeFollowing, "languages": typeFollowing, "hide notifications": typeMute,
+	"list name": typeMember,
 }
+
+// otherColumns begin Mastodon's files that are no lists of accounts.
+var otherColumns = map[string]string{"#domain": "domains", "#uri": "bookmarks"}
 
 // kindOf has what an import can be told that a list of accounts is.
 var kindOf = map[string]string{"following": typeFollowing, "blocks": typeBlock, "mutes": typeMute, "lists": typeMember}
@@ -39,12 +43,13 @@ type table struct {
 	rows    [][]string
 	lines   []int // where the rows begin
 	kind    string
-	account int // the column with the addresses
+	says    []string // the kinds that the file itself claims to be
+	account int      // the column with the addresses
 	address *regexp.Regexp
 }
 
 // readTable reads a list of accounts of any separator. Kind is "" if it is to be found in
-// the list.
+// the list. If the list says otherwise, it is refused.
 func readTable(r io.Reader, kind string) (*table, error) {
 	file, err := io.ReadAll(io.LimitReader(r, MaxTable+1))
 	if err != nil {
@@ -63,14 +68,44 @@ func readTable(r io.Reader, kind string) (*table, error) {
 			t.address = anyAddress
 		}
 		t.split(file, separator)
-		if t.findHeader() || t.findAddresses() {
-			if t.kind == "" {
-				return nil, social.InvalidField("type", "is required, because the file does not say what kind of list it is: following, blocks or mutes")
+		if len(t.rows) > 0 {
+			if other := otherColumns[strings.ToLower(t.rows[0][0])]; other != "" {
+				return nil, social.InvalidField("body", "is a list of %s, which cannot be imported; send a list of accounts", other)
 			}
-			return t, nil
+		}
+		if t.findHeader() || t.findAddresses() {
+			return t, t.settleKind()
 		}
 	}
 	return nil, errNoFile
+}
+
+// settleKind sets the kind from the file if none was given, and checks that the two agree.
+func (t *table) settleKind() error {
+	says := slices.Compact(t.says)
+	switch {
+	case len(says) > 1:
+		return social.InvalidField("body", "has columns of both %s and %s; remove those that do not belong", nameOf(says[0]), nameOf(says[1]))
+	case len(says) == 0 && t.kind == "":
+		return social.InvalidField("type", "is required, because the file does not say what kind of list it is: following, blocks or mutes")
+	case len(says) == 0:
+	case t.kind == "":
+		t.kind = says[0]
+	case t.kind != says[0]:
+		return social.InvalidField("type", "is %s, but the file has the columns of %s; send the right file, or omit type to import this one as %[2]s",
+			nameOf(t.kind), nameOf(says[0]))
+	}
+	return nil
+}
+
+// nameOf returns what an import calls a kind of list.
+func nameOf(kind string) string {
+	for name, k := range kindOf {
+		if k == kind {
+			return name
+		}
+	}
+	return kind
 }
 
 func (t *table) split(file []byte, separator rune) {
@@ -101,8 +136,8 @@ func (t *table) findHeader() bool {
 			continue
 		}
 		for _, name := range names {
-			if t.kind == "" {
-				t.kind = kindOfColumn[name]
+			if kind := kindOfColumn[name]; kind != "" {
+				t.says = append(t.says, kind)
 			}
 		}
 		t.address = anyAddress
@@ -121,8 +156,10 @@ func (t *table) findAddresses() bool {
 		if t.account < 0 {
 			continue // a title
 		}
-		if t.kind == "" && t.title(row) != "" {
-			t.kind = typeMember
+		// Mastodon's lists have a title and an address. A number there counts the rows of a spreadsheet.
+		titled := len(row) == 2 && t.account == 1 && strings.Trim(row[0], "0123456789.") != ""
+		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" {
+			t.says = []string{typeMember}
 		}
 		t.rows, t.lines = t.rows[i:], t.lines[i:]
 		return true

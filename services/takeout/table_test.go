@@ -100,6 +100,36 @@ func TestMutesBlocksAndListsOfMastodonAreImported(t *testing.T) {
 	}
 }
 
+func TestAFileThatDisagreesWithItsTypeIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	ann := w.signUp("ann")
+	w.signUp("bob")
+	const mutes = "Account address,Hide notifications\nbob@example.social,true\n"
+	for _, c := range []struct{ file, kind, says string }{
+		{follows, "blocks", "is blocks, but the file has the columns of following"},
+		{strings.ToUpper(strings.ReplaceAll(follows, ",", ";")), "mutes", "columns of following"},
+		{follows, "lists", "columns of following"},
+		{mutes, "following", "columns of mutes"},
+		{mutes, "blocks", "columns of mutes"},
+		{"Friends,bob@example.social\n", "blocks", "columns of lists"},
+		{"List name,Account address\nFriends,bob@example.social\n", "mutes", "columns of lists"},
+		{"Account address,Show boosts,Hide notifications\nbob@example.social,true,true\n", "", "both following and mutes"},
+		{"#domain,#severity\nexample.social,bob\n", "blocks", "list of domains"},
+		{w.export(ann), "blocks", "export of a whole account"},
+	} {
+		done, err := w.Import(t.Context(), strings.NewReader(c.file), ann, ann.User, c.kind)
+		if social.KindOf(err) != social.Invalid || !strings.Contains(err.Error(), c.says) || done.Blocks+done.Mutes+done.Following+done.Lists > 0 {
+			t.Errorf("%.40q as %q: %+v, %v, want a refusal with %q", c.file, c.kind, done, err, c.says)
+		}
+	}
+	for file, kind := range map[string]string{follows: "following", mutes: "mutes", "1,bob@example.social\n": "blocks"} {
+		if _, err := w.Import(t.Context(), strings.NewReader(file), ann, ann.User, kind); err != nil {
+			t.Errorf("%.40q as %q: %v", file, kind, err)
+		}
+	}
+}
+
 func TestAListThatDoesNotTellWhatItIsAsksForIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
