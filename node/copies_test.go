@@ -28,7 +28,8 @@ var notCarried = map[string]map[string]string{
 	},
 	"import": {
 		"user.id": "stays", "user.username": "stays", "user.created_at": "stays", "user.role": "is given by others", "user.standing": "is given by others",
-		"post.mentions": "an import notifies nobody", "post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
+		"post.mentions": "an import notifies nobody", "post.to": "an import addresses nobody",
+		"post.poll.voters": "reported as skipped", "post.poll.options.votes": "reported as skipped",
 	},
 	"tables": {"post.poll.closed": "follows from ends_at"},
 }
@@ -205,6 +206,7 @@ func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	do(ada, "POST", "/v1/posts", object{"media": []string{do(ada, "POST", "/v1/media", wav+strings.Repeat("\x80", 264))}})
 	do(ada, "PATCH", "/v1/posts/"+first, object{"text": "more #tea for @bob"})
 	do(ada, "PUT", "/v1/posts/"+first+"/pin", "")
+	do(ada, "POST", "/v1/posts", object{"text": "for some", "visibility": "followers", "to": []string{"@bob"}})
 	question := object{"options": []string{"green", "black"}, "multiple": true, "ends_at": time.Now().Add(time.Hour)}
 	poll := do(ada, "POST", "/v1/posts", object{"text": "which?", "visibility": "unlisted", "reply_to": theirs, "quote": first, "poll": question})
 	other := do(bob, "POST", "/v1/posts", object{"text": "and you?", "poll": question})

@@ -25,7 +25,8 @@ var shownLists = []shown{
 		return n.public() && strings.Contains(n.text, "#grape") && !v.mutes(n)
 	}},
 	{path: "/v1/search?q=common", contains: func(v *viewing, n *note) bool {
-		return n.to != social.Direct && n.repostOf == "" && !v.mutes(n)
+		followed := n.by == v.viewer || slices.Contains(follows[v.viewer], n.by)
+		return (n.to.Open() || n.to == social.Followers && followed) && n.repostOf == "" && !v.mutes(n)
 	}},
 	{path: "/v1/timelines/home", accounts: true, contains: func(v *viewing, n *note) bool {
 		return (n.by == v.viewer || slices.Contains(follows[v.viewer], n.by)) && !v.mutes(n)
@@ -43,7 +44,9 @@ var shownLists = []shown{
 }
 
 // calls reports whether a post is among somebody's mentions, if they may see it.
-func (n *note) calls(who string) bool { return n.named || strings.Contains(n.text, "@"+who) }
+func (n *note) calls(who string) bool {
+	return n.named && slices.Contains(n.mentions, who) || strings.Contains(n.text, "@"+who)
+}
 
 func (n *note) public() bool { return n.to == social.Public && n.repostOf == "" }
 

@@ -64,7 +64,7 @@ func (n *note) open(to string) bool {
 	case blocked(n.by, to):
 		return false
 	case n.to == social.Followers:
-		return slices.Contains(follows[to], n.by)
+		return slices.Contains(follows[to], n.by) || n.named && slices.Contains(n.mentions, to)
 	case n.to == social.Direct:
 		return slices.Contains(n.mentions, to)
 	}
@@ -347,6 +347,8 @@ func (w *world) talk() {
 		w.write(note{name: author + "-direct", by: author, to: social.Direct, text: "a common word for @mentioned and @follower #grape #hush"})
 	}
 	w.write(note{name: "named-direct", by: "ada", to: social.Direct, named: true, mentions: []string{"friend"}, text: "a common suspicion of @follower and @banned"})
+	w.write(note{name: "named-followers", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned", "blocked"}, text: "a common confidence #hush"})
+	w.write(note{name: "gone-named", by: "ada", to: social.Followers, named: true, mentions: []string{"mentioned"}, text: "a common confidence that ends"})
 	w.write(note{name: "gone-public", by: "ada", to: social.Public, text: "a common thing that ends @stranger"})
 	w.write(note{name: "gone-followers", by: "ada", to: social.Followers, text: "a common secret that ends @stranger @follower"})
 	w.write(note{name: "gone-direct", by: "ada", to: social.Direct, text: "a common whisper that ends @mentioned"})
@@ -381,7 +383,7 @@ func (w *world) talk() {
 	w.on("ada-followers", "ada", "PUT", "/pin", nil)
 	w.does(among("follower"), "follower", "PUT", "/v1/posts/"+w.ids["ada-public"]+"/bookmark", nil)
 	w.does(among("follower", operator), "follower", "POST", "/v1/reports", map[string]string{"post": w.ids["ada-public"], "reason": "dull"})
-	for _, post := range []string{"gone-public", "gone-followers", "gone-direct"} {
+	for _, post := range []string{"gone-public", "gone-followers", "gone-direct", "gone-named"} {
 		w.on(post, "ada", "DELETE", "", nil)
 	}
 	for _, who := range []string{"ada", "stranger", "blocked", "blocker", "eve"} {

@@ -76,15 +76,16 @@ type NewPassword struct {
 type NewPost struct {
 	Text       string            `json:"text,omitempty" maxLength:"5000" doc:"Optional if the post has media."`
 	ReplyTo    string            `json:"reply_to,omitempty" maxLength:"26" doc:"The ID of the post that this is a reply to."`
-	Visibility social.Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
+	Visibility social.Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to your default visibility or, for a reply, to its parent's if that is narrower. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
 	Media      []string          `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"Upload IDs from POST /v1/media: up to four images, or one video or audio file."`
 	Key        string            `json:"-"`
 
 	ContentWarning string          `json:"content_warning,omitempty" maxLength:"500" doc:"A warning shown in place of the post until the reader expands it."`
-	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it."`
+	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies."`
 	Poll           *social.NewPoll `json:"poll,omitempty"`
 	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, or an unlisted one if this post is not public."`
-	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct post, each an ID or @name. Only they receive it, regardless of mentions or the post that it replies to. If omitted, the recipients are the mentioned accounts and the participants of the direct post that it replies to."`
+	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct or followers-only post, each an ID or @name. They never change. A followers-only post is for them and your followers. A direct post is only for them; if this is omitted, it is for the mentioned accounts and the participants of the direct post that it replies to."`
+	ToMentions     bool            `json:"to_mentions,omitempty" doc:"Adds the accounts that the text mentions to the recipients of a direct or followers-only post."`
 	Language       string          `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
 }
 

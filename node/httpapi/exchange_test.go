@@ -62,7 +62,7 @@ func TestAPostCarriesItsIdempotencyKey(t *testing.T) {
 	a, w := newAPI(t, nil)
 	header := append([]string{"Idempotency-Key", "k-1"}, asAlice...)
 	send(a, "POST", "/v1/posts", `{"text":"hi","reply_to":"`+postID+`","visibility":"followers"}`, header...)
-	if want := (social.NewPost{Text: "hi", ReplyTo: postID, Visibility: social.Followers, Key: "k-1"}); !reflect.DeepEqual(w.new, want) {
+	if want := (social.NewPost{Text: "hi", ReplyTo: postID, Visibility: social.Followers, Key: "k-1", Host: "example.com"}); !reflect.DeepEqual(w.new, want) {
 		t.Errorf("the service got %+v, want %+v", w.new, want)
 	}
 }

@@ -253,6 +253,12 @@ func (f fakePosts) Create(ctx context.Context, who social.Identity, in social.Ne
 	f.new = in
 	return hello, f.write(ctx, who)
 }
+func (f fakePosts) Check(_ context.Context, _ social.Identity, in social.NewPost, _ time.Time) (social.NewPost, error) {
+	return in, nil
+}
+func (f fakePosts) Defaults(context.Context, social.Identity) (social.PostingDefaults, error) {
+	return social.PostingDefaults{}, nil
+}
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	return &hello, f.named(id).do(ctx, viewer, social.Cut{})
 }

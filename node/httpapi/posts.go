@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -41,7 +42,7 @@ func (a *api) postRoutes() {
 		OperationID: "edit-post", Method: http.MethodPatch, Path: "/v1/posts/{id}", Tags: tags,
 		Summary: "Edit your post",
 		Description: "Hashtags and mentions are updated from the new text: newly mentioned users are notified, and notifications of users no longer " +
-			"mentioned disappear. The recipients of a direct post never change. Once a poll has a vote, its text and media cannot be changed " +
+			"mentioned disappear. The recipients of a post never change. Once a poll has a vote, its text and media cannot be changed " +
 			"(409).",
 	}, a.editPost)
 	register(a, account, huma.Operation{
@@ -71,6 +72,9 @@ type createPostReply struct {
 // NewPost is the body of POST /v1/posts. The client has one method for now, and one for later.
 type NewPost struct {
 	client.NewPost
+	// These replace the client's, to tell an omitted member from false or empty.
+	Sensitive *bool      `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies. A post with media and a content warning is always sensitive."`
+	Language  *string    `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR, or empty for none. If omitted, your default applies."`
 	PublishAt *time.Time `json:"publish_at,omitempty" doc:"When to publish the post, up to a year ahead. Defaults to now."`
 }
 
@@ -89,8 +93,17 @@ func (in *NewPostInput) Resolve(huma.Context) []error {
 }
 
 func (a *api) createPost(ctx context.Context, in *NewPostInput) (*createPostReply, error) {
-	n := social.NewPost(in.Body.NewPost)
-	n.Key = in.Key
+	b := in.Body
+	n := social.NewPost{
+		Text: b.Text, ReplyTo: b.ReplyTo, Visibility: b.Visibility, Media: b.Media, Key: in.Key, ContentWarning: b.ContentWarning,
+		Poll: b.Poll, Quote: b.Quote, To: b.To, ToMentions: b.ToMentions, Host: hostOf(ctx),
+	}
+	if b.Sensitive != nil {
+		n.Sensitive, n.NotSensitive = *b.Sensitive, !*b.Sensitive
+	}
+	if b.Language != nil {
+		n.Language, n.NoLanguage = *b.Language, *b.Language == ""
+	}
 	post, job, err := a.Publishing.Post(ctx, viewer(ctx), n, in.Body.PublishAt)
 	switch {
 	case err != nil:
@@ -101,11 +114,17 @@ func (a *api) createPost(ctx context.Context, in *NewPostInput) (*createPostRepl
 	return &createPostReply{http.StatusCreated, "/v1/posts/" + post.ID, post}, nil
 }
 
+// hostOf returns the host that a request came to.
+func hostOf(ctx context.Context) string {
+	_, host, _ := strings.Cut(exchangeOf(ctx).Origin(), "://")
+	return host
+}
+
 func (a *api) editPost(ctx context.Context, in *struct {
 	PostInput
 	Body client.PostPatch
 }) (*postReply, error) {
-	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive, Language: in.Body.Language}
+	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive, Language: in.Body.Language, Host: hostOf(ctx)}
 	if in.Body.Text != "" {
 		patch.Text = &in.Body.Text
 	}
@@ -192,7 +211,7 @@ func (a *api) postingDefaultsRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "get-posting-defaults", Method: http.MethodGet, Path: path, Tags: []string{"posts"}, Errors: []int{http.StatusForbidden},
 		Summary:     "Get your default visibility, language and sensitivity for new posts",
-		Description: "Apps fill them in. POST /v1/posts itself does not apply them.",
+		Description: "They apply to every new post that omits them.",
 	}, func(ctx context.Context, in *UserInput) (*bodyReply[social.PostingDefaults], error) {
 		return with(a.Users.PostingDefaults(ctx, viewer(ctx), in.User))
 	})

@@ -63,7 +63,7 @@ func exportReplies() map[string]*huma.Response {
 func takesImport(op huma.Operation) huma.Operation {
 	op.Parameters = []*huma.Param{userParam(), {
 		Name: "type", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"following", "blocks", "mutes", "lists"}},
-		Description: "What to do with the accounts in a CSV file, if its header does not say.",
+		Description: "What to do with the accounts in a CSV file, if its header does not say. A file that says otherwise is refused.",
 	}}
 	op.RequestBody = &huma.RequestBody{Required: true, Description: "An export, or a list of accounts.", Content: map[string]*huma.MediaType{ndjson: {}, "text/csv": {}}}
 	return op

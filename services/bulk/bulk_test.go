@@ -116,6 +116,27 @@ func TestAFileSaysWhoDidWhatElsewhere(t *testing.T) {
 	})
 }
 
+func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		w.take(village + `{"type":"user","id":"19","username":"cyd"}
+{"type":"post","id":"7","author":"17","text":"for some","visibility":"followers"}
+{"type":"post","id":"8","author":"17","text":"for @bob and @cyd","visibility":"direct"}
+{"type":"post","id":"9","author":"19","text":"to some","reply_to":"7"}`)
+		w.take(`{"type":"post","id":"10","author":"19","text":"to both","reply_to":"8"}`)
+		ids, err := w.users.IDs(t.Context(), []string{"ada", "bob", "cyd"})
+		w.must(err)
+		replies, _, err := w.posts.Archive(t.Context(), ids[2], "", 10)
+		w.must(err)
+		got := map[social.Visibility][]string{}
+		for _, p := range replies {
+			got[p.Visibility] = p.Recipients()
+		}
+		if want := (map[social.Visibility][]string{social.Followers: ids[:1], social.Direct: ids[:2]}); !maps.EqualFunc(got, want, slices.Equal) {
+			t.Errorf("the replies are for %v, want %v", got, want)
+		}
+	})
+}
+
 // Whichever write fails, the file can be sent again, and all is as if it had come once.
 func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {

@@ -16,6 +16,17 @@ type place struct {
 	author string // of a post
 	line   int    // that made it, 0 if it was here before
 	gone   bool   // it was deleted
+	// visibility is that of a post, or the default of an account. Recipients are those of a direct post.
+	visibility social.Visibility
+	recipients []string
+}
+
+func postPlace(p social.Post, line int) place {
+	at := place{id: p.ID, author: p.Author, line: line, visibility: p.Visibility}
+	if p.Visibility == social.Direct {
+		at.recipients = p.Mentions
+	}
+	return at
 }
 
 // findUsers finds the accounts that the lines of a batch name.
@@ -46,7 +57,7 @@ func (t *taking) findUsers(ctx context.Context, batch []*line) error {
 	}
 	for i, ref := range refs {
 		if rows[i].Exists() {
-			t.users[ref] = place{id: ids[i]}
+			t.users[ref] = place{id: ids[i], visibility: schema.PostingDefaults(rows[i]).Visibility}
 		}
 	}
 	return nil
@@ -172,7 +183,7 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 		if err != nil {
 			return err
 		}
-		if t.posts[ref] = (place{id: p.ID, author: p.Author}); p.RepostOf != "" {
+		if t.posts[ref] = postPlace(p, 0); p.RepostOf != "" {
 			delete(t.posts, ref) // it has no text to answer or to like
 		}
 	}

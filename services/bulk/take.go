@@ -2,10 +2,10 @@ package bulk
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"grapevine/services/platform/schema"
-	"grapevine/services/posts"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -127,21 +127,34 @@ func (t *taking) newPost(l *line, kept string, called map[string]string) ([]stor
 		l.id = social.DerivedID(slot, at, "bulk", t.source, p.ID)
 	}
 	made := social.Post{ID: l.id, Author: author, Text: p.Text, Visibility: p.Visibility, CreatedAt: at}
-	if made.Visibility == "" {
-		made.Visibility = social.Public
-	}
+	var parent place
 	if p.ReplyTo != "" {
-		to, err := t.postOf(l, "reply_to", p.ReplyTo)
-		if err != nil {
+		if parent, err = t.postOf(l, "reply_to", p.ReplyTo); err != nil {
 			return nil, err
 		}
-		made.ReplyTo, made.ReplyToAuthor = to.id, to.author
+		made.ReplyTo, made.ReplyToAuthor = parent.id, parent.author
 	}
-	ms, err := posts.Imported(made, called, t.Now())
+	if made.Visibility == "" {
+		made.Visibility = t.users[p.Author].visibility.Narrower(parent.visibility)
+		if parent.id != "" && !made.Visibility.Open() {
+			made.To = parent.people(author)
+		}
+	}
+	made, ms, err := t.Posts.Imported(made, called, t.Now())
 	if err == nil {
-		t.posts[p.ID] = place{id: l.id, author: author, line: l.number}
+		t.posts[p.ID] = postPlace(made, l.number)
 	}
 	return ms, err
+}
+
+// people returns whom a reply to a post is for: its author and its recipients, without the one who replies.
+func (p place) people(replying string) (ids []string) {
+	for _, id := range append([]string{p.author}, p.recipients...) {
+		if id != replying && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func (t *taking) newFollow(l *line) ([]store.Mutation, error) {

@@ -145,6 +145,9 @@ func (d *derivation) post(ctx context.Context, author, id string, row crdt.Row) 
 		d.graves[schema.AuthorPost(author, id)] = true
 		return d.withdraw(ctx, author, id, row)
 	}
+	if widest := schema.Undecided(row); widest != "" {
+		return d.decide(ctx, author, id, row, widest)
+	}
 	audience, err := schema.DecodeAudience(row)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (n *society) sees(viewer string, p social.Post) bool {
 	case p.Author == viewer || p.Visibility == social.Public:
 		return true
 	case p.Visibility == social.Followers:
-		return n.follows[[2]string{viewer, p.Author}]
+		return n.follows[[2]string{viewer, p.Author}] || slices.Contains(p.To, viewer)
 	default:
 		return slices.Contains(p.Mentions, viewer)
 	}
@@ -198,7 +198,7 @@ func (a *acts) one() {
 			a.must(err)
 			p.Tags = social.Tags(text)
 			if p.Visibility != social.Direct {
-				p.Mentions = a.n.mentioned(text)
+				p.Mentions = append(a.n.mentioned(text), p.To...)
 			}
 			a.n.posts[p.ID] = p
 			a.n.texts[p.ID] = append(a.n.texts[p.ID], text)

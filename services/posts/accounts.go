@@ -12,23 +12,27 @@ import (
 	"grapevine/store"
 )
 
-// account is what the row of an account says about its posts, and about those that it reads. The zero
-// account is that of almost everybody.
+// account is what the row of an account says about its posts, and about those that it reads.
 type account struct {
 	standing     social.Standing
 	unsearchable bool
 	staff        bool
 	followsTags  bool
-	filters      bool // it may have muted words, filters or muted threads
+	filters      bool                   // it may have muted words, filters or muted threads
+	defaults     social.PostingDefaults // zero if there is no such account
 }
 
 // accountBytes estimates the size of a cache entry.
-const accountBytes = 160
+const accountBytes = 200
 
 func weighAccount(string, account) uint32 { return accountBytes }
 
 func accountOf(row crdt.Row) account {
+	if !row.Exists() {
+		return account{}
+	}
 	return account{
+		defaults: schema.PostingDefaults(row),
 		standing: schema.StandingOf(row), unsearchable: schema.IsSet(row, schema.FieldUnsearchable), staff: schema.IsSet(row, schema.FieldRole),
 		filters: schema.IsSet(row, schema.FieldFilters) || schema.IsSet(row, schema.FieldMutedWords), followsTags: schema.IsSet(row, schema.FieldFollowsTags),
 	}

@@ -368,6 +368,7 @@ func (b *batch) flush(ctx context.Context, rows store.Rows) error {
 func importation(p social.ArchivedPost, id, author string, media []social.Media, at time.Time) []store.Mutation {
 	first := social.Post{ID: id, Author: author, Text: p.Text, ReplyTo: p.ReplyTo, Visibility: p.Visibility, Tags: text.Tags(p.Text), Media: media}
 	first.ContentWarning, first.Sensitive, first.Poll, first.Quote = p.ContentWarning, p.Sensitive, p.Poll, p.Quote
+	first.Sensitive = first.Sensitive || warnsOfMedia(first)
 	first.Language, _ = social.ParseLanguage(p.Language) // an invalid one is dropped
 	fields := append(schema.Named(p.Text, nil), store.FieldValue{ID: schema.FieldImported, Value: schema.EncodeTime(at)})
 	if p.EditedAt != nil {

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,9 +13,9 @@ import (
 )
 
 // named returns what is found in a text, and the ids of the users whom it calls by their
-// names.
-func (s *Service) named(ctx context.Context, t string) (found []text.Entity, users map[string]string, err error) {
-	found = text.Entities(t)
+// names. Earlier has the ids that names stood for when the text was written, if that was before now.
+func (s *Service) named(ctx context.Context, t string, hosts []string, earlier map[string]string) (found []text.Entity, users map[string]string, err error) {
+	found = text.Entities(t, hosts...)
 	names := text.NamesOf(found)
 	if len(names) == 0 {
 		return found, nil, nil
@@ -22,6 +23,11 @@ func (s *Service) named(ctx context.Context, t string) (found []text.Entity, use
 	ids, err := s.users.IDs(ctx, names)
 	if err != nil {
 		return found, nil, fmt.Errorf("resolve mentions: %w", err)
+	}
+	for i, name := range names {
+		if id, known := earlier[name]; known {
+			ids[i] = id
+		}
 	}
 	holders := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" })
 	accounts, err := optional(s.accounts(ctx, holders...))
@@ -40,16 +46,13 @@ func (s *Service) named(ctx context.Context, t string) (found []text.Entity, use
 	return found, users, nil
 }
 
-// mentions returns the ids of the users whom entities mention, without duplicates: during a
-// rename, both names belong to one account.
-func mentions(found []text.Entity) []string {
-	var ids []string
-	for _, e := range found {
-		if e.User != "" && !slices.Contains(ids, e.User) {
-			ids = append(ids, e.User)
-		}
+// hosts returns the hosts on which an address is a mention: that of the public URL or, without one,
+// that which the request came to.
+func (s *Service) hosts(reached string) []string {
+	if host := cmp.Or(s.host, reached); host != "" {
+		return []string{host}
 	}
-	return ids
+	return nil
 }
 
 // mentioned adds to ids those of the users whose names the entities of a post need.

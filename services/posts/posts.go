@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	"grapevine/services/platform/cache"
@@ -41,6 +42,8 @@ type Config struct {
 	Policy Policy
 	// Upgrading reports whether the cluster has a node of an earlier release. Nil means never.
 	Upgrading func() bool
+	// PublicURL is the cluster's address. If it is set, @name@host is a mention on its host alone.
+	PublicURL string
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 	// Current reports whether this node owns a slot and has applied all writes of ctx's
@@ -59,6 +62,7 @@ type Service struct {
 	rows  store.Rows
 	users Directory
 	now   func() time.Time
+	host  string // of Config.PublicURL
 	// policy and relations may be nil.
 	policy        Policy
 	relations     Relations
@@ -69,7 +73,7 @@ type Service struct {
 	marksOf       *cache.Cache[marked]
 	known         *cache.Cache[account]
 	screens       *cache.Cache[screens]
-	upgrading     func() bool // may be nil
+	upgrading     func() bool
 	results       *cache.Cache[result]
 	pages         *cache.Cache[page]
 	clock         *clock
@@ -85,10 +89,16 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Current == nil {
 		cfg.Current = func(context.Context, store.Slot) bool { return false }
 	}
+	if cfg.Upgrading == nil {
+		cfg.Upgrading = func() bool { return false }
+	}
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
 	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, upgrading: cfg.Upgrading, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
+	if public, err := url.Parse(cfg.PublicURL); err == nil {
+		s.host = public.Host
+	}
 	var errs [7]error
 	s.cache, errs[0] = cache.New(cfg.CacheBytes, weigh)
 	s.tallies, errs[1] = cache.New(cfg.CacheBytes/4, weighCount)

@@ -116,12 +116,11 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 	var authors []string // of followers-only posts
 	for i, v := range views {
 		switch {
-		case v == nil || v.post.Visibility.Open() || v.post.Author == viewer.User:
+		case v == nil || v.post.Visibility.Open() || isFor(v.post, viewer):
 		case v.post.Visibility == social.Followers && !viewer.Anonymous():
 			if !slices.Contains(authors, v.post.Author) {
 				authors = append(authors, v.post.Author)
 			}
-		case v.post.Visibility == social.Direct && !viewer.Anonymous() && slices.Contains(v.post.Mentions, viewer.User):
 		default:
 			views[i] = nil
 		}
@@ -147,6 +146,11 @@ func (s *Service) hide(ctx context.Context, viewer social.Identity, views []*vie
 	return s.hideBlocked(ctx, viewer, views, authors)
 }
 
+// isFor reports whether the viewer is the author or a recipient of a post.
+func isFor(p social.Post, viewer social.Identity) bool {
+	return !viewer.Anonymous() && (p.Author == viewer.User || slices.Contains(p.Recipients(), viewer.User))
+}
+
 // hideUnfollowed clears the views of followers-only posts whose author the viewer does
 // not follow.
 func (s *Service) hideUnfollowed(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
@@ -159,7 +163,7 @@ func (s *Service) hideUnfollowed(ctx context.Context, viewer social.Identity, vi
 		return fmt.Errorf("read follows of %s: %w", viewer.User, err)
 	}
 	for i, v := range views {
-		if v == nil || v.post.Visibility != social.Followers || v.post.Author == viewer.User {
+		if v == nil || v.post.Visibility != social.Followers || isFor(v.post, viewer) {
 			continue
 		}
 		if !follows[slices.Index(authors, v.post.Author)].Exists() {

@@ -68,7 +68,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 	f := newFixture(t)
 	f.put(t, schema.Following(f.bob.User, f.ann.User))
 	secret := f.post(t, f.ann, social.NewPost{Text: "x", Visibility: social.Followers})
-	reply := f.post(t, f.bob, social.NewPost{Text: "y", ReplyTo: secret.ID, Key: "k"})
+	reply := f.post(t, f.bob, social.NewPost{Text: "y", Visibility: social.Public, ReplyTo: secret.ID, Key: "k"})
 	if err := f.Repost(t.Context(), f.bob, reply.ID); err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	told(f.bob, "")
-	again, err := f.Create(t.Context(), f.bob, social.NewPost{Text: "y", ReplyTo: secret.ID, Key: "k"})
+	again, err := f.Create(t.Context(), f.bob, social.NewPost{Text: "y", Visibility: social.Public, ReplyTo: secret.ID, Key: "k"})
 	if err != nil || again.ID != reply.ID || again.ReplyTo+again.ReplyToAuthor != "" {
 		t.Errorf("posted again it is %+v, %v", again, err)
 	}

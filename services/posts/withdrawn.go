@@ -7,13 +7,17 @@ import (
 )
 
 // Withdrawn reports for each deleted post whether Fresh would have returned it to the
-// viewer. Of a post, ID, Author, Visibility, Mentions, Tags and RepostOf must be set.
+// viewer. Of a post, ID, Author, Visibility, Mentions, Tags and RepostOf must be set;
+// Mentions are its recipients, as in schema.Audience.
 func (s *Service) Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error) {
 	if len(gone) == 0 {
 		return nil, nil
 	}
 	views, seen := make([]*view, len(gone)), make([]resolved, len(gone))
 	for i, p := range gone {
+		if p.Visibility == social.Followers {
+			p.To = p.Mentions
+		}
 		views[i] = &view{post: p}
 	}
 	if err := s.hide(ctx, viewer, views); err != nil {

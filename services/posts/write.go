@@ -42,7 +42,8 @@ func (s *Service) publish(ctx context.Context, who social.Identity, n social.New
 }
 
 func (s *Service) create(ctx context.Context, who social.Identity, n social.NewPost, approved bool, remember schema.Remember) (social.Post, error) {
-	p, answered, err := s.compose(ctx, who, n)
+	asked := n
+	p, err := s.compose(ctx, who, &n)
 	if err == nil && !approved {
 		err = cmp.Or(validatePoll(n.Poll, p.CreatedAt), s.vet(ctx, p, true))
 	}
@@ -53,7 +54,12 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 	if err != nil {
 		return social.Post{}, err
 	}
-	write := creation(p, answered)
+	write := creation(p, p.ReplyToAuthor)
+	if isUndecided(asked, p) {
+		if p, write, err = s.undecided(asked, p); err != nil {
+			return social.Post{}, err
+		}
+	}
 	write.Mutations[0].Fields = append(write.Mutations[0].Fields, thread...)
 	if err := remember(ctx, &write, p.ID); err != nil {
 		return social.Post{}, err
@@ -65,34 +71,41 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 }
 
 // Check returns the error with which Create would refuse a post at a time, as far as it is known now.
-// It also returns the post to keep until then, whose To has ids: a name may pass to another account.
+// It also returns the post to keep until then. That has its visibility, and ids for the names in its To
+// and its text: a name may pass to another account.
 func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
-	admitted := n
-	if err := admit(who, &admitted); err != nil {
+	kept := n
+	if err := admit(who, &kept); err != nil {
 		return n, err
 	}
-	p, _, err := s.compose(ctx, who, admitted)
-	if err != nil {
+	p, err := s.compose(ctx, who, &kept)
+	switch {
+	case err != nil:
 		return n, err
+	case isUndecided(n, p):
+		return n, errNoDefault
+	case kept.To != nil && p.Visibility == social.Followers && s.upgrading(): // an earlier release would refuse it
+		return n, social.ErrUpgrading
 	}
-	if n.To != nil {
-		n.To = p.Mentions
+	if len(kept.Names) == 0 {
+		kept.Host = ""
 	}
-	return n, cmp.Or(validatePoll(n.Poll, at), s.vet(ctx, p, true))
+	return kept, cmp.Or(validatePoll(n.Poll, at), s.vet(ctx, p, true))
 }
 
-// admit checks a new post of who, and fills in the defaults.
+var errAnonymous = social.Errorf(social.Unauthenticated, "log in to post")
+
+// admit checks a new post of who, and normalizes its text and language.
 func admit(who social.Identity, n *social.NewPost) error {
 	if who.Anonymous() {
-		return social.Errorf(social.Unauthenticated, "log in to post")
-	}
-	if n.Visibility == "" {
-		n.Visibility = social.Public
+		return errAnonymous
 	}
 	n.Text = text.Lines(n.Text)
 	var err error
 	n.Language, err = social.ParseLanguage(n.Language)
-	return cmp.Or(validate(*n), err)
+	checked := *n
+	checked.Visibility = cmp.Or(n.Visibility, social.Direct) // compose finds the real one
+	return cmp.Or(validate(checked), err)
 }
 
 func validate(n social.NewPost) error {
@@ -127,15 +140,19 @@ func validateField(field, s string, most int) error {
 	return nil
 }
 
-// compose builds the post. It resolves mentions, checks the post that n replies to, and
-// returns the author of that post as answered.
-func (s *Service) compose(ctx context.Context, who social.Identity, n social.NewPost) (p social.Post, answered string, err error) {
-	var to social.Post
+// compose builds the post. It checks the posts that n refers to, and resolves its visibility,
+// recipients and mentions, which it also sets in n.
+func (s *Service) compose(ctx context.Context, who social.Identity, n *social.NewPost) (p social.Post, err error) {
+	var parent social.Post
 	if n.ReplyTo != "" {
-		if to, err = s.referred(ctx, who, "reply_to", n.ReplyTo); err != nil {
-			return p, "", err
+		if parent, err = s.referred(ctx, who, "reply_to", n.ReplyTo); err != nil {
+			return p, err
 		}
-		n.ReplyTo, answered = to.ID, to.Author
+	}
+	if n.Visibility == "" {
+		if err := s.inherit(ctx, who, n, parent); err != nil {
+			return p, err
+		}
 	}
 	if n.Quote != "" {
 		quoted, err := s.referred(ctx, who, "quote", n.Quote)
@@ -143,40 +160,41 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n social.New
 			err = social.InvalidField("quote", "must be a public post, or an unlisted one if your post is not public")
 		}
 		if err != nil {
-			return p, "", err
+			return p, err
 		}
 		n.Quote = quoted.ID
 	}
-	found, users, err := s.named(ctx, n.Text)
-	if errors.Is(err, store.ErrUnavailable) && (n.Visibility != social.Direct || n.To != nil) {
-		err = nil // names stay text, unless they decide who reads the post
-	}
+	found, err := s.mentionsIn(ctx, n)
 	if err != nil {
-		return p, "", err
+		return p, err
 	}
-	found = text.Leading(found, users)
-	readers := mentions(found)
-	if n.To != nil {
-		readers, err = s.addressees(ctx, n.To, to)
-	} else if n.Visibility == social.Direct {
-		readers, err = s.readers(ctx, who, to, readers, unknown(users))
-	}
+	mentions := text.UsersOf(found)
+	to, err := s.recipients(ctx, who, n, parent, mentions)
 	if err != nil {
-		return p, "", err
+		return p, err
+	}
+	if n.Visibility == social.Direct {
+		mentions, to = to, nil
 	}
 	media, err := s.media(ctx, who, "", n.Media)
 	if err != nil {
-		return p, "", err
+		return p, err
 	}
 	now := s.now()
 	slot, _ := social.SlotOf(who.User)
-	return social.Post{
-		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: n.ReplyTo, ReplyToAuthor: answered,
-		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: readers,
+	p = social.Post{
+		ID: social.OrderedID(slot, now), Author: who.User, Text: n.Text, ReplyTo: parent.ID, ReplyToAuthor: parent.Author,
+		Visibility: n.Visibility, CreatedAt: now.UTC().Truncate(time.Millisecond), Mentions: union(mentions, to), To: to,
 		Tags: text.TagsOf(found), Entities: found, Media: media,
-		ContentWarning: n.ContentWarning, Sensitive: n.Sensitive, Poll: n.Poll.Poll(), Quote: n.Quote, Language: n.Language,
-	}, answered, nil
+		ContentWarning: n.ContentWarning, Poll: n.Poll.Poll(), Quote: n.Quote, Language: n.Language,
+	}
+	p.Sensitive = n.Sensitive || warnsOfMedia(p)
+	return p, nil
 }
+
+// warnsOfMedia reports whether a post has media and a content warning, which makes it sensitive:
+// apps hide only the text behind the warning.
+func warnsOfMedia(p social.Post) bool { return p.ContentWarning != "" && len(p.Media) > 0 }
 
 // quotable reports whether a post may be quoted by another. A public post would carry an unlisted
 // one into public timelines.
@@ -224,7 +242,7 @@ func (s *Service) Edit(ctx context.Context, who social.Identity, id, t string) (
 }
 
 // Revise changes a post by who. The previous text is kept. The mentions change with the text,
-// except for direct posts, whose recipients stay, and while names cannot be resolved. Media
+// except for direct posts and while names cannot be resolved. Recipients never change. Media
 // that the post no longer has are deleted.
 func (s *Service) Revise(ctx context.Context, who social.Identity, id string, patch social.PostPatch) (social.Post, error) {
 	if patch.Text != nil {
@@ -233,7 +251,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 			return social.Post{}, err
 		}
 		patch.Text = &t
-	} else if patch == (social.PostPatch{}) {
+	} else if patch == (social.PostPatch{Host: patch.Host}) {
 		return social.Post{}, social.InvalidField("text", "is required unless you set media")
 	}
 	p, err := s.own(ctx, who, id)
@@ -253,7 +271,7 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 	if patch.Text != nil {
 		t = *patch.Text
 	}
-	edit, err := s.reword(ctx, &p, t)
+	edit, err := s.reword(ctx, &p, t, patch.Host)
 	if err == nil && patch.Media != nil {
 		edit, err = s.exchange(ctx, who, &p, *patch.Media, edit)
 	}
@@ -277,11 +295,14 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 
 // cover changes the warning of p and whether it is sensitive, and adds that to the mutation of its row.
 func cover(p *social.Post, patch social.PostPatch, m *store.Mutation) error {
-	if patch.Sensitive != nil {
-		p.Sensitive, m.Fields = *patch.Sensitive, append(m.Fields, schema.Flag(schema.FieldSensitive, *patch.Sensitive))
-	}
 	if patch.ContentWarning != nil {
 		p.ContentWarning, m.Fields = *patch.ContentWarning, append(m.Fields, schema.Text(schema.FieldWarning, *patch.ContentWarning))
+	}
+	if warnsOfMedia(*p) {
+		patch.Sensitive = new(true)
+	}
+	if patch.Sensitive != nil {
+		p.Sensitive, m.Fields = *patch.Sensitive, append(m.Fields, schema.Flag(schema.FieldSensitive, *patch.Sensitive))
 	}
 	return validateWarning(p.ContentWarning)
 }
@@ -296,9 +317,9 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
 }
 
 // reword gives p another text, and returns the mutations for it. The first is of the post.
-func (s *Service) reword(ctx context.Context, p *social.Post, t string) ([]store.Mutation, error) {
+func (s *Service) reword(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
 	at := s.now().UTC().Truncate(time.Millisecond)
-	found, users, err := s.named(ctx, t)
+	found, users, err := s.named(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
 	switch {
 	case errors.Is(err, store.ErrUnavailable):
 		users = map[string]string{} // whom the post mentioned before
@@ -312,7 +333,7 @@ func (s *Service) reword(ctx context.Context, p *social.Post, t string) ([]store
 	var mentioning []store.FieldValue
 	if p.Visibility != social.Direct {
 		if err == nil {
-			p.Mentions = mentions(found)
+			p.Mentions = union(text.UsersOf(found), p.To)
 		}
 		mentioning = []store.FieldValue{{ID: schema.FieldEditMentions, Value: schema.EncodeTexts(p.Mentions)}}
 	}

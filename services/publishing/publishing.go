@@ -1,7 +1,7 @@
 // Package publishing is where every API hands in what an account wants others to see. It decides
-// whether a post is published, scheduled or held for a moderator, and applies the limit on posting,
-// which posts, reposts, messages, reports and uploads share. Imports and scheduled jobs call the
-// services behind it directly, and are not limited.
+// whether a post is published, scheduled or held for a moderator. It applies the account's defaults,
+// and the limit on posting, which posts, reposts, messages, reports and uploads share. Imports and
+// scheduled jobs call the services behind it directly, and are not limited.
 package publishing
 
 import (
@@ -13,12 +13,15 @@ import (
 	"grapevine/services/media"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // Service is safe for concurrent use. All fields but Limit are required.
 type Service struct {
 	Posts interface {
 		Create(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error)
+		Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error)
+		Defaults(ctx context.Context, who social.Identity) (social.PostingDefaults, error)
 		Repost(ctx context.Context, who social.Identity, id string) error
 	}
 	Scheduler interface {
@@ -54,16 +57,47 @@ func (s *Service) Post(ctx context.Context, who social.Identity, n social.NewPos
 	if err := s.admit(ctx, who); err != nil {
 		return nil, nil, err
 	}
+	n, err := s.withDefaults(ctx, who, n)
+	if err != nil {
+		return nil, nil, err
+	}
 	if at != nil {
 		job, err := s.Scheduler.Schedule(ctx, who, n, *at)
 		return nil, &job, err
 	}
 	post, err := s.Posts.Create(ctx, who, n)
 	if errors.Is(err, social.ErrReview) {
-		job, err := s.Moderation.Hold(ctx, who, n)
+		job, err := s.hold(ctx, who, n)
 		return nil, &job, err
 	}
 	return &post, nil, err
+}
+
+// withDefaults fills in what a post leaves to its author's defaults. While they cannot be read, the post
+// goes without language and sensitivity, but its visibility is never guessed.
+func (s *Service) withDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error) {
+	defaults, err := s.Posts.Defaults(ctx, who)
+	if errors.Is(err, store.ErrUnavailable) {
+		n.DefaultUnknown = true
+		return n, nil
+	}
+	if n.Visibility == "" {
+		n.Default = defaults.Visibility
+	}
+	if n.Language == "" && !n.NoLanguage {
+		n.Language = defaults.Language
+	}
+	n.Sensitive = n.Sensitive || defaults.Sensitive && !n.NotSensitive
+	return n, err
+}
+
+// hold keeps a post for the moderators, with the audience that it has now.
+func (s *Service) hold(ctx context.Context, who social.Identity, n social.NewPost) (social.Job, error) {
+	n, err := s.Posts.Check(ctx, who, n, time.Now())
+	if err != nil && !errors.Is(err, social.ErrReview) {
+		return social.Job{}, err
+	}
+	return s.Moderation.Hold(ctx, who, n)
 }
 
 // Repost shares a public post with the account's followers.

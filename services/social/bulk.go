@@ -36,7 +36,7 @@ type BulkPost struct {
 	ID         string     `json:"id" minLength:"1" maxLength:"512" doc:"The post's ID in the source system."`
 	Author     string     `json:"author" doc:"An account ID in the source system, or @name for an existing account."`
 	Text       string     `json:"text"`
-	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" default:"public"`
+	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to public, or to the author's default or the parent's visibility if that is narrower."`
 	ReplyTo    string     `json:"reply_to,omitempty" doc:"The ID of the parent post, in the source system or here."`
 	CreatedAt  *time.Time `json:"created_at,omitempty" doc:"Defaults to the time of the import."`
 }

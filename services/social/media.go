@@ -34,6 +34,8 @@ type PostPatch struct {
 	ContentWarning *string
 	Sensitive      *bool
 	Language       *string // none when empty
+
+	Host string // as in NewPost
 }
 
 // mediaPath is where the API serves media.

@@ -15,12 +15,22 @@ type Visibility string
 const (
 	Public    Visibility = "public"    // everybody
 	Unlisted  Visibility = "unlisted"  // everybody, but left out of public timelines, search and trends
-	Followers Visibility = "followers" // the author and the author's followers
+	Followers Visibility = "followers" // the author, the author's followers and the users in Post.To
 	Direct    Visibility = "direct"    // the author and the users in Post.Mentions
 )
 
 // Open reports whether anyone may read a post with this visibility.
 func (v Visibility) Open() bool { return v == Public || v == Unlisted }
+
+// Narrower returns the less public of two visibilities. An empty one is ignored.
+func (v Visibility) Narrower(other Visibility) Visibility {
+	for _, narrow := range [...]Visibility{Direct, Followers, Unlisted} {
+		if v == narrow || other == narrow {
+			return narrow
+		}
+	}
+	return Public
+}
 
 // Post is a text by a user, which may be empty if there are Media, or, when RepostOf is not empty, a repost. Counts, Viewer, Quoted and
 // Reposted are set when a post is read, not in the reply to a write.
@@ -32,7 +42,8 @@ type Post struct {
 	CreatedAt  time.Time  `json:"created_at"`
 	EditedAt   *time.Time `json:"edited_at,omitempty"`
 	ImportedAt *time.Time `json:"imported_at,omitempty" doc:"When the post was imported; created_at is then the time given in the archive."`
-	Mentions   []string   `json:"mentions,omitempty" doc:"The IDs of the mentioned users. For a direct post, the IDs of its recipients."`
+	Mentions   []string   `json:"mentions,omitempty" doc:"The IDs of the mentioned users, and of those in to. For a direct post, the IDs of its recipients."`
+	To         []string   `json:"to,omitempty" nullable:"false" doc:"For a followers-only post: the IDs of the accounts that can see it without following its author."`
 	Tags       []string   `json:"tags,omitempty" doc:"The hashtags in the text, normalized and without #."`
 	RepostOf   string     `json:"repost_of,omitempty" doc:"The ID of the reposted post; text is empty then."`
 	Media      []Media    `json:"media,omitempty" nullable:"false" doc:"Images, or one video or audio file."`
@@ -54,12 +65,21 @@ type Post struct {
 	Reposted      *Post         `json:"reposted,omitempty" doc:"The reposted post."`
 }
 
+// Recipients returns the ids of the accounts that may see a direct or followers-only post because it is
+// addressed to them.
+func (p Post) Recipients() []string {
+	if p.Visibility == Direct {
+		return p.Mentions
+	}
+	return p.To
+}
+
 // NewPost is the input for posting. Key, when not empty, is the client's Idempotency-Key:
 // posting again with the same key returns the first post.
 type NewPost struct {
 	Text       string     `json:"text,omitempty"`
 	ReplyTo    string     `json:"reply_to,omitempty"`
-	Visibility Visibility `json:"visibility,omitempty"` // Public when empty
+	Visibility Visibility `json:"visibility,omitempty"` // when empty, the narrower of Default and that of the parent
 	Media      []string   `json:"media,omitempty"`      // ids of what the author uploaded: up to MaxPictures pictures, or one video or sound
 	Key        string     `json:"-"`
 
@@ -67,14 +87,28 @@ type NewPost struct {
 	Sensitive      bool     `json:"sensitive,omitempty"`
 	Poll           *NewPoll `json:"poll,omitempty"`
 	Quote          string   `json:"quote,omitempty"`
-	// To names the readers of a direct post, by id or @name. If it is nil, they are those whom
-	// the text mentions, and the people of the direct post that it replies to.
+	// To names the recipients of a direct or followers-only post, by id or @name. If it is nil, those of
+	// a direct post are whom the text mentions, and the people of the direct post that it replies to.
 	To []string `json:"to,omitzero"`
+	// ToMentions adds those whom the text mentions to the recipients. An open post has none.
+	ToMentions bool `json:"to_mentions,omitempty"`
 	// Language is a BCP 47 tag, or empty if the author gives none.
 	Language string `json:"language,omitempty"`
+
+	// NotSensitive and NoLanguage say that the author chose so, whatever the account's defaults.
+	NotSensitive bool `json:"-"`
+	NoLanguage   bool `json:"-"`
+	// Default is the account's default visibility; empty means Public. DefaultUnknown says that it
+	// could not be read. services/publishing sets both.
+	Default        Visibility `json:"-"`
+	DefaultUnknown bool       `json:"-"`
+	// Host is the host at which the author reached the cluster, so that @name@host is a mention.
+	Host string `json:"host,omitempty"`
+	// Names has the ids of the accounts that the text mentioned when the post was scheduled or held.
+	Names map[string]string `json:"names,omitempty"`
 }
 
-// PostingDefaults are the settings with which an account's apps start a new post.
+// PostingDefaults are the settings that an account's new posts get unless they have their own.
 type PostingDefaults struct {
 	Visibility Visibility `json:"visibility" enum:"public,unlisted,followers,direct"`
 	Language   string     `json:"language" doc:"A BCP 47 tag such as en or pt-BR. Empty for none."`

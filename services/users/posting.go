@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// PostingDefaults returns the settings with which the apps of who, whom ref must name, start a new post.
+// PostingDefaults returns the defaults for new posts of who, whom ref must name.
 func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
 	if _, err := s.own(ctx, who, ref); err != nil {
 		return social.PostingDefaults{}, err
@@ -19,11 +19,7 @@ func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref 
 	if err != nil {
 		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, schema.Behind(err))
 	}
-	return social.PostingDefaults{
-		Visibility: cmp.Or(social.Visibility(schema.TextOf(row, schema.FieldDefaultVisibility)), social.Public),
-		Language:   schema.TextOf(row, schema.FieldDefaultLanguage),
-		Sensitive:  schema.IsSet(row, schema.FieldDefaultSensitive),
-	}, nil
+	return schema.PostingDefaults(row), nil
 }
 
 // SetPostingDefaults changes those settings, and returns them all. Each merges independently.

@@ -3,6 +3,7 @@ package tables
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"grapevine/services/social"
@@ -78,10 +79,19 @@ var all = []*Table{
 		rows:    of(func(p *social.Post) [][]any { return each(p.ID, p.Tags) }),
 	},
 	{
-		Name: "mentions", Doc: "Users mentioned in posts, and the recipients of direct posts.", Type: social.TypePost, ID: 1, Key: 2,
-		Columns: []Column{partOf("posts", "post_id"), {Name: "user_id", Kind: Text}},
+		Name: "mentions", Doc: "Users mentioned in posts, and the recipients of direct and followers-only posts.", Type: social.TypePost, ID: 1, Key: 2,
+		Columns: []Column{
+			partOf("posts", "post_id"),
+			{Name: "user_id", Kind: Text},
+			{Name: "recipient", Kind: Boolean, Optional: true, Doc: "Whether the post is addressed to the user, who can then see it without following its author."},
+		},
 		Indexes: []string{"user_id"},
-		rows:    of(func(p *social.Post) [][]any { return each(p.ID, p.Mentions) }),
+		rows: of(func(p *social.Post) (rows [][]any) {
+			for _, user := range p.Mentions {
+				rows = append(rows, []any{p.ID, user, slices.Contains(p.Recipients(), user)})
+			}
+			return rows
+		}),
 	},
 	{
 		Name: "post_media", Doc: "Images, video and audio attached to posts.", Type: social.TypePost, ID: 1, Key: 2,

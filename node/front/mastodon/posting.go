@@ -1,7 +1,7 @@
 package mastodon
 
 import (
-	"cmp"
+	"net/url"
 	"slices"
 	"time"
 
@@ -71,6 +71,8 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 	n = social.NewPost{
 		Text: in.Status, ContentWarning: in.SpoilerText, Sensitive: in.Sensitive != nil && *in.Sensitive, Language: in.Language,
 		ReplyTo: in.InReplyToID, Quote: in.QuotedID, Media: in.MediaIDs, Key: c.Request.Header.Get(client.HeaderIdempotency),
+		NotSensitive: in.Sensitive != nil && !*in.Sensitive, Host: c.postingHost(),
+		ToMentions: in.Visibility == "" || in.Visibility == private, // apps have no other way to address a post
 	}
 	if in.Status == "" && len(in.MediaIDs) == 0 {
 		return n, social.InvalidField("status", "must not be empty, unless the post has media")
@@ -81,23 +83,30 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 		}
 		n.Poll = &social.NewPoll{Options: in.Poll.Options, Multiple: in.Poll.Multiple, EndsAt: at.Add(time.Duration(in.Poll.ExpiresIn) * time.Second)}
 	}
-	if in.Visibility == "" || in.Language == "" || in.Sensitive == nil {
-		defaults, err := c.f.Users.PostingDefaults(c.ctx, c.who, c.who.User)
-		if err != nil && (in.Visibility == "" || unlessUnavailable(err) != nil) { // only the visibility must not be guessed
-			return n, err
-		}
-		n.Visibility, n.Language = defaults.Visibility, cmp.Or(n.Language, defaults.Language)
-		n.Sensitive = *cmp.Or(in.Sensitive, &defaults.Sensitive)
-	}
 	if in.Visibility != "" {
 		if n.Visibility, err = parseVisibility("visibility", in.Visibility); err != nil {
 			return n, err
 		}
 	}
-	if n.Visibility.Open() && in.QuotePolicy != "" && in.QuotePolicy != "public" {
-		return n, unsupported("limiting who may quote a post")
+	if in.QuotePolicy == "" || in.QuotePolicy == "public" {
+		return n, nil
 	}
-	return n, nil
+	defaults := social.PostingDefaults{Visibility: n.Visibility}
+	if n.Visibility == "" {
+		defaults, err = c.f.Users.PostingDefaults(c.ctx, c.who, c.who.User)
+	}
+	if defaults.Visibility.Open() { // nobody may quote the others anyway
+		err = unsupported("limiting who may quote a post")
+	}
+	return n, err
+}
+
+// postingHost returns the host on which an address such as @ada@example.org is a mention.
+func (c *call) postingHost() string {
+	if base, err := url.Parse(c.base); err == nil {
+		return base.Host
+	}
+	return ""
 }
 
 // editStatus replaces a status: as in Mastodon, a warning or media that the request leaves out are removed.
@@ -114,7 +123,7 @@ func (f *Front) editStatus(c *call) (any, error) {
 	if len(in.Poll.Options) > 0 && (p.Poll == nil || !slices.EqualFunc(in.Poll.Options, p.Poll.Options, same)) {
 		return nil, unsupported("changing a poll; delete the post and ask again")
 	}
-	patch := social.PostPatch{Media: &in.MediaIDs, ContentWarning: &in.SpoilerText, Sensitive: in.Sensitive}
+	patch := social.PostPatch{Media: &in.MediaIDs, ContentWarning: &in.SpoilerText, Sensitive: in.Sensitive, Host: c.postingHost()}
 	if in.Status != p.Text {
 		patch.Text = &in.Status
 	}

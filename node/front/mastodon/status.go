@@ -136,9 +136,7 @@ func appendPeople(ids []string, p *social.Post) []string {
 	if p == nil {
 		return ids
 	}
-	if p.Visibility == social.Direct { // its text need not name its readers
-		ids = append(ids, p.Mentions...)
-	}
+	ids = append(ids, p.Recipients()...) // its text need not name them
 	return appendPeople(appendPeople(append(ids, p.Author), p.Reposted), p.Quoted)
 }
 
@@ -151,7 +149,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	address := author.URL + "/" + p.ID
 	s := &status{
 		ID: p.ID, CreatedAt: p.CreatedAt, EditedAt: p.EditedAt, InReplyToID: nullable(p.ReplyTo), InReplyToAccountID: nullable(p.ReplyToAuthor),
-		Sensitive: p.Sensitive, SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
+		Sensitive: p.Sensitive || p.ContentWarning != "", SpoilerText: p.ContentWarning, Visibility: visibilityName(p.Visibility), Language: languageCode(p.Language),
 		URI: address, URL: address,
 		Pinned: p.Pinned && p.Author == c.who.User, Content: c.paragraphs(p.Text, p.Entities), Account: author,
 		MediaAttachments: c.attachments(p.Media), Mentions: c.mentions(p, people), Poll: renderPoll(p), QuoteApproval: approvalOf(p),
@@ -182,7 +180,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	return s
 }
 
-// mentions returns the accounts that a post names and, for a direct post, its other readers.
+// mentions returns the accounts that a post names, and its other recipients.
 func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 	var all []mention
 	add := func(id, name string) {
@@ -193,10 +191,8 @@ func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 	for _, e := range p.Entities {
 		add(e.User, e.Username)
 	}
-	if p.Visibility == social.Direct {
-		for _, id := range p.Mentions {
-			add(id, people[id].user.Username)
-		}
+	for _, id := range p.Recipients() {
+		add(id, people[id].user.Username)
 	}
 	return all
 }

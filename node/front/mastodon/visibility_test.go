@@ -156,12 +156,12 @@ func makeSecrets(t *testing.T) *secrets {
 	const everyone = "visitor stranger follower mentioned"
 	public := write("public", everyone)
 	write("unlisted", everyone, "visibility", "unlisted")
-	private := write("private", "follower", "visibility", "private", "in_reply_to_id", public, "quoted_status_id", public,
-		"media_ids", []string{add("picture", false, "follower", upload)}, "poll", object{"options": []string{"a", "b"}, "expires_in": 3600})
+	private := write("private", "follower mentioned", "visibility", "private", "in_reply_to_id", public, "quoted_status_id", public,
+		"media_ids", []string{add("picture", false, "follower mentioned", upload)}, "poll", object{"options": []string{"a", "b"}, "expires_in": 3600})
 	ada.post(statuses+"/"+private+"/pin", nil)
 	follower.post(statuses+"/"+private+"/favourite", nil)
 	direct := write("direct", "mentioned", "visibility", "direct", "in_reply_to_id", public)
-	write("answer", everyone, "in_reply_to_id", private)
+	answer := write("answer", everyone, "visibility", "public", "in_reply_to_id", private)
 	ada.do("DELETE", statuses+"/"+write("deleted", "", "in_reply_to_id", public), nil)
 	w.all[len(w.all)-1].post = false
 	add("upload", false, "", upload)
@@ -182,7 +182,7 @@ func makeSecrets(t *testing.T) *secrets {
 
 	// Wait until the consequences are there that could leak.
 	follower.await("/api/v1/timelines/home", "#", 4)
-	mentioned.await(statuses+"/"+public+"/context", "descendants.*.id", direct)
+	mentioned.await(statuses+"/"+public+"/context", "descendants.*.id", private+" "+answer+" "+direct)
 	follower.await("/api/v2/search?q=privateof"+ada.name, "statuses.*.id", private)
 	blocked.await(accounts+"relationships?id="+ada.id, "0.blocked_by", true)
 	return w

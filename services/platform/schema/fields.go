@@ -79,6 +79,8 @@ const (
 	FieldPinned        uint8 = 10
 	FieldUnlisted      uint8 = 11 // of an author post row, too: see visibilityNumber
 	FieldLanguage      uint8 = 12
+	FieldTo            uint8 = 13 // the recipients of a followers-only post. A release that does not know it shows the post to followers alone
+	FieldDecided       uint8 = 14 // of an author post row, too: see Decide
 	FieldMediaDuration uint8 = 15 // of its video or sound
 	FieldThread        uint8 = 21 // of a reply: the id of the first post above it
 	FieldRepostOf      uint8 = 20
@@ -95,6 +97,7 @@ const (
 	FieldReplyAuthor uint8 = 23
 	FieldQuoted      uint8 = 30
 	FieldPollEnd     uint8 = 31
+	FieldUndecided   uint8 = 24 // see Undecided
 )
 
 // The fields of a notification row.
@@ -207,13 +210,13 @@ var fields = map[store.Family]map[uint8]string{
 	FamilyPost: {
 		FieldEdit: "edit", FieldEditMentions: "mentions of the edit", FieldNamed: "names in the text", FieldMedia: "media", FieldMediaDuration: "duration of media", FieldRepostOf: "repost of", FieldImported: "imported",
 		FieldWarning: "content warning", FieldSensitive: "sensitive", FieldMarked: "marked by a moderator", FieldPoll: "poll", FieldQuote: "quote", FieldPinned: "pinned", FieldThread: "thread",
-		FieldUnlisted: "unlisted", FieldLanguage: "language",
+		FieldUnlisted: "unlisted", FieldLanguage: "language", FieldTo: "recipients", FieldDecided: "audience",
 	},
 	FamilyEdit: {FieldEditMentions: "mentions"},
 	FamilyAuthorPost: {
 		FieldGone: "deleted", FieldTags: "hashtags", FieldMentions: "mentions", FieldReplyTo: "reply to", FieldReplyAuthor: "author of the parent post",
 		FieldQuoted: "quoted post", FieldPollEnd: "end of the poll",
-		FieldUnlisted: "unlisted",
+		FieldUnlisted: "unlisted", FieldUndecided: "widest visibility", FieldDecided: "audience",
 	},
 	FamilyNotification:     {FieldKind: "kind", FieldDismissed: "dismissed"},
 	FamilyNotificationRead: {FieldVersion: "version"},

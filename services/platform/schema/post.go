@@ -188,7 +188,7 @@ type postRecord struct {
 }
 
 // audienceRecord is the birth value of an author post row: the audience of the post,
-// which is needed even after the post is gone. Mentions are kept for direct posts only.
+// which is needed even after the post is gone. Mentions are its recipients.
 type audienceRecord struct {
 	_          struct{} `cbor:",toarray"`
 	Version    uint8
@@ -262,6 +262,12 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 	if p.Visibility, err = visibilityOf(row, rec.Visibility); err != nil {
 		return social.Post{}, fmt.Errorf("post %s: %w", id, err)
 	}
+	if p.To, err = decodeTexts(row, FieldTo); err == nil {
+		err = applyDecision(&p, row)
+	}
+	if err != nil {
+		return social.Post{}, fmt.Errorf("audience of post %s: %w", id, err)
+	}
 	if f, ok := row.Field(FieldEdit); ok {
 		edit, err := decodeEdit(f.Value)
 		if err != nil {
@@ -295,6 +301,9 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 func Extras(p social.Post) (fields []store.FieldValue) {
 	if len(p.Media) > 0 {
 		fields = append(fields, MediaFields(p.Media)...)
+	}
+	if len(p.To) > 0 {
+		fields = append(fields, store.FieldValue{ID: FieldTo, Value: EncodeTexts(p.To)})
 	}
 	if p.Poll != nil {
 		fields = append(fields, store.FieldValue{ID: FieldPoll, Value: Document(p.Poll)})
@@ -382,16 +391,12 @@ func EncodeEdit(at time.Time, to string) []byte {
 // Audience says who may see a post.
 type Audience struct {
 	Visibility social.Visibility
-	Mentions   []string // of a direct post
+	Mentions   []string // the recipients: see social.Post.Recipients
 }
 
 // EncodeAudience returns the birth value of the author post row of p.
 func EncodeAudience(p social.Post) []byte {
-	rec := audienceRecord{Version: audienceVersion, Visibility: visibilityNumber(p.Visibility)}
-	if p.Visibility == social.Direct {
-		rec.Mentions = p.Mentions
-	}
-	return encode(rec)
+	return encode(audienceRecord{Version: audienceVersion, Visibility: visibilityNumber(p.Visibility), Mentions: p.Recipients()})
 }
 
 // DecodeAudience reads an author post row.
@@ -405,5 +410,10 @@ func DecodeAudience(row crdt.Row) (Audience, error) {
 		return Audience{}, fmt.Errorf("audience: %w", err)
 	}
 	v, err := visibilityOf(row, rec.Visibility)
-	return Audience{Visibility: v, Mentions: rec.Mentions}, err
+	if err != nil || !IsSet(row, FieldDecided) {
+		return Audience{Visibility: v, Mentions: rec.Mentions}, err
+	}
+	var p social.Post
+	err = applyDecision(&p, row)
+	return Audience{Visibility: p.Visibility, Mentions: p.Recipients()}, err
 }

@@ -114,7 +114,11 @@ func (p *Player) blocks(ctx context.Context, user, other string) error {
 
 func (p *Player) writes(ctx context.Context, user, other string) error {
 	visibility := []social.Visibility{social.Public, social.Public, social.Public, social.Unlisted, social.Followers, social.Direct}
-	_, err := p.post(ctx, user, client.NewPost{Text: p.text(other), Visibility: visibility[p.rand.IntN(len(visibility))]})
+	in := client.NewPost{Text: p.text(other), Visibility: visibility[p.rand.IntN(len(visibility))]}
+	if in.Visibility == social.Followers && len(p.made)%2 == 0 {
+		in.To = []string{other}
+	}
+	_, err := p.post(ctx, user, in)
 	return err
 }
 

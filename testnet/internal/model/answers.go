@@ -76,7 +76,8 @@ func (m *Model) mentioning(viewer string) []string {
 // rank by relevance.
 func (m *Model) found(viewer, word string) []string {
 	ids := m.where(viewer, func(p *post) bool {
-		return p.visibility != social.Direct && p.visibility != social.Unlisted && p.repostOf == "" && m.unmuted(viewer, p.id) &&
+		followed := p.author == viewer || viewer != "" && m.users[viewer].follows[p.author]
+		return (p.visibility == social.Public || p.visibility == social.Followers && followed) && p.repostOf == "" && m.unmuted(viewer, p.id) &&
 			!m.users[p.author].unsearchable && slices.Contains(strings.Fields(p.text()), word)
 	})
 	slices.Sort(ids)

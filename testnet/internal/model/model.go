@@ -5,9 +5,11 @@
 package model
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
@@ -39,6 +41,7 @@ type post struct {
 	texts                         []string // all versions, oldest first
 	visibility                    social.Visibility
 	mentions                      []string
+	to                            []string          // who sees a followers-only post without following
 	answered                      string            // the author of replyTo
 	named                         map[string]told   // notifications of users who are no longer mentioned
 	likes                         set               // ids of users
@@ -111,7 +114,34 @@ func (m *Model) readers(p social.Post) []string {
 	})
 }
 
-// Post adds a post or repost.
+// audience returns the visibility of a new post and the ids of those whom it is addressed to, if any. Without
+// a visibility, a reply has its parent's and goes to the parent's author, or to all its people if that is direct.
+func (m *Model) audience(author string, in client.NewPost) (social.Visibility, []string) {
+	parent := m.posts[in.ReplyTo]
+	switch {
+	case in.Visibility != "" || parent == nil:
+		return cmp.Or(in.Visibility, social.Public), in.To
+	case parent.visibility == social.Direct:
+		people := slices.DeleteFunc(append([]string{parent.author}, parent.mentions...), func(id string) bool { return id == author || m.blocked(author, id) })
+		if len(people) == 0 {
+			people = []string{author}
+		}
+		return social.Direct, people
+	case parent.visibility == social.Followers && parent.author != author:
+		return social.Followers, []string{parent.author}
+	}
+	return parent.visibility, nil
+}
+
+// mentionsOf returns whom a post mentions, given those whom its text names and those whom it is addressed to.
+func mentionsOf(visibility social.Visibility, named, to []string) []string {
+	if visibility == social.Direct && to != nil {
+		named = nil
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(named, to))))
+}
+
+// Post adds a post or repost. Its To may also have the recipients of a direct post.
 func (m *Model) Post(p social.Post) {
 	answered, thread := "", p.ID
 	if to := m.posts[p.ReplyTo]; to != nil {
@@ -119,7 +149,7 @@ func (m *Model) Post(p social.Post) {
 	}
 	m.posts[p.ID] = &post{
 		id: p.ID, author: p.Author, replyTo: p.ReplyTo, repostOf: p.RepostOf, texts: []string{p.Text},
-		visibility: p.Visibility, mentions: m.readers(p), answered: answered, named: map[string]told{}, likes: set{}, reposts: map[string]string{},
+		visibility: p.Visibility, mentions: mentionsOf(p.Visibility, m.readers(p), p.To), to: p.To, answered: answered, named: map[string]told{}, likes: set{}, reposts: map[string]string{},
 		warning: p.ContentWarning, quote: p.Quote, thread: thread, bookmarks: set{},
 	}
 	if p.Poll != nil {
@@ -142,7 +172,7 @@ func (m *Model) edit(id, text string) {
 		return
 	}
 	before := p.mentions
-	p.mentions = m.named(text)
+	p.mentions = mentionsOf(p.visibility, m.named(text), p.to)
 	m.tellOfMentions(p, before)
 }
 
@@ -278,7 +308,7 @@ func (m *Model) sees(viewer, id string) bool {
 	case viewer == "":
 		return false
 	case p.visibility == social.Followers:
-		return m.users[viewer].follows[p.author]
+		return m.users[viewer].follows[p.author] || slices.Contains(p.to, viewer)
 	default:
 		return slices.Contains(p.mentions, viewer)
 	}

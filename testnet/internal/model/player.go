@@ -174,6 +174,7 @@ func (p *Player) post(ctx context.Context, user string, in client.NewPost) (stri
 		made, err = c.Post(ctx, in)
 		return err
 	}, func() {
+		made.Visibility, made.To = p.Model.audience(user, in)
 		p.Model.Post(made)
 		p.made = append(p.made, made.ID)
 	})

@@ -1,0 +1,196 @@
+package posts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"grapevine/services/platform/schema"
+	"grapevine/services/platform/text"
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+var errTo = social.InvalidField("to", "is only for direct posts and followers-only posts; set visibility to direct or followers, or omit it")
+
+func validateTo(n social.NewPost) error {
+	switch {
+	case n.To == nil:
+		return nil
+	case n.Visibility.Open():
+		return errTo
+	case len(n.To) == 0 || len(n.To) > social.MaxMentions:
+		return social.InvalidField("to", "must list 1 to %d accounts", social.MaxMentions)
+	}
+	return nil
+}
+
+// Defaults returns the defaults for new posts of who, from the cache that posting uses anyway.
+// It fails with store.ErrUnavailable if the account cannot be read.
+func (s *Service) Defaults(ctx context.Context, who social.Identity) (social.PostingDefaults, error) {
+	if who.Anonymous() {
+		return social.PostingDefaults{}, errAnonymous
+	}
+	all, err := s.accounts(ctx, who.User)
+	if err != nil {
+		return social.PostingDefaults{}, err
+	}
+	if all[0].defaults.Visibility != "" {
+		return all[0].defaults, nil
+	}
+	row, err := s.rows.Get(schema.Majority(ctx), schema.User(who.User)) // it may have just signed up
+	if errors.Is(err, store.ErrNotFound) {
+		return social.PostingDefaults{}, errNoDefault
+	}
+	if err != nil {
+		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, err)
+	}
+	return schema.PostingDefaults(row), nil
+}
+
+// inherit gives a post without a visibility the narrower of the default and its parent's, which is
+// zero if it is no reply. A reply that is not open then goes to the parent's author. If the parent
+// is direct, it goes to the participants, and a mention adds nobody.
+func (s *Service) inherit(ctx context.Context, who social.Identity, n *social.NewPost, parent social.Post) error {
+	n.Visibility = n.Default.Narrower(parent.Visibility)
+	switch {
+	case n.To != nil && n.Visibility != social.Direct:
+		return errTo // its author may not expect that followers see it too
+	case n.To != nil || n.Visibility.Open():
+	case parent.Visibility == social.Direct:
+		people, err := s.participants(ctx, who, parent)
+		if n.To, n.ToMentions = people, false; len(people) == 0 {
+			n.To = []string{who.User}
+		}
+		return err
+	case parent.ID != "" && parent.Author != who.User:
+		n.To, n.ToMentions = []string{parent.Author}, n.ToMentions || n.Visibility == social.Direct
+	}
+	return nil
+}
+
+// mentionsDecide reports whether the mentions in the text of a post are among its recipients.
+func mentionsDecide(n social.NewPost) bool {
+	return n.Visibility == social.Direct && n.To == nil || n.ToMentions && !n.Visibility.Open()
+}
+
+// recipients returns whom a direct or followers-only post is for, besides followers, and replaces
+// the names in n.To with ids. mentioned are those whom its text mentions. A direct post that names
+// nobody is a note to oneself, but one that names only unknown accounts is refused.
+func (s *Service) recipients(ctx context.Context, who social.Identity, n *social.NewPost, parent social.Post, mentioned []string) (all []string, err error) {
+	var others []string
+	if n.To != nil {
+		n.To, err = s.addressees(ctx, n.To, parent, s.hosts(n.Host))
+		others = n.To
+	} else if n.Visibility == social.Direct && parent.Visibility == social.Direct {
+		others, err = s.participants(ctx, who, parent)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if !mentionsDecide(*n) {
+		mentioned = nil
+	}
+	if all = union(mentioned, others); len(all) > social.MaxMentions {
+		return nil, social.InvalidField("text", "a post can have at most %d recipients, but this one has %d; remove some", social.MaxMentions, len(all))
+	}
+	if len(all) == 0 && n.Visibility == social.Direct {
+		if names := cmp.Or(unknown(n.Names), text.FirstAddress(n.Text)); names != "" {
+			return nil, social.InvalidField("text", "there is no account %s, so the direct post would reach nobody", names)
+		}
+	}
+	return all, nil
+}
+
+// addressees returns the ids of the accounts that refs name, each once. The people of a direct
+// parent are accepted by id even if their account is gone, so that their conversation continues.
+func (s *Service) addressees(ctx context.Context, refs []string, parent social.Post, hosts []string) ([]string, error) {
+	var ids []string
+	for _, ref := range refs {
+		id := ref
+		if name, ok := text.LocalName(ref, hosts...); ok {
+			id = "@" + name
+		}
+		known := id == parent.Author || parent.Visibility == social.Direct && slices.Contains(parent.Mentions, id)
+		if id == "" || !known {
+			var err error
+			if id, err = s.users.Resolve(ctx, id); social.KindOf(err) == social.NotFound {
+				err = social.InvalidField("to", "there is no account %.40q; use an ID or @username", ref)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids, nil
+}
+
+// participants returns the other people of a direct post, without those whom a block separates from who.
+func (s *Service) participants(ctx context.Context, who social.Identity, p social.Post) ([]string, error) {
+	people := slices.DeleteFunc(union([]string{p.Author}, p.Mentions), func(id string) bool { return id == who.User })
+	if s.relations == nil || len(people) == 0 {
+		return people, nil
+	}
+	blocked, err := s.relations.Blocked(ctx, who.User, people)
+	return slices.DeleteFunc(people, func(id string) bool { return blocked[id] }), err
+}
+
+// union returns a new list with the ids of a, and then those of b that a lacks.
+func union(a, b []string) []string {
+	all := slices.Clone(a)
+	for _, id := range b {
+		if !slices.Contains(all, id) {
+			all = append(all, id)
+		}
+	}
+	return all
+}
+
+// unknown lists the names that nobody has, each after an @.
+func unknown(users map[string]string) string {
+	var names []string
+	for name, id := range users {
+		if id == "" {
+			names = append(names, "@"+name)
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
+
+var errNoDefault = fmt.Errorf("read the default visibility: %w", store.ErrUnavailable)
+
+// isUndecided reports whether p, which was composed from n, may be wider than its author's default.
+func isUndecided(n social.NewPost, p social.Post) bool {
+	return n.DefaultUnknown && n.Visibility == "" && p.Visibility != social.Direct
+}
+
+// undecided returns p as only its author sees it, and the write that creates it so. Fan-out then gives it
+// the default visibility, or that of p if it is narrower. An earlier release would never do that.
+func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store.Write, error) {
+	if n.ToMentions || s.upgrading() {
+		return p, store.Write{}, errNoDefault
+	}
+	widest := p.Visibility
+	p.Visibility, p.Mentions, p.To = social.Direct, nil, nil
+	write := creation(p, p.ReplyToAuthor)
+	write.Mutations[1].Fields = append(write.Mutations[1].Fields, schema.Text(schema.FieldUndecided, string(widest)))
+	return p, write, nil
+}
+
+// mentionsIn finds the entities of a new post, and sets n.Names. While names cannot be resolved
+// they stay text, unless they decide who reads the post.
+func (s *Service) mentionsIn(ctx context.Context, n *social.NewPost) ([]text.Entity, error) {
+	found, users, err := s.named(ctx, n.Text, s.hosts(n.Host), n.Names)
+	if errors.Is(err, store.ErrUnavailable) && !mentionsDecide(*n) {
+		err = nil
+	}
+	n.Names = users
+	return text.Leading(found, users), err
+}
