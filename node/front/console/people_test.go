@@ -31,6 +31,7 @@ func TestPeople(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *stage){
 		"a newcomer signs up, posts, and is heard on another node":      newcomer,
 		"a reply has the visibility of its parent":                      audience,
+		"a followers-only reply reaches those whom it addresses":        addressing,
 		"a report leads to a removal, a suspension and an appeal":       moderating,
 		"a lost password is set anew, behind a second factor":           recovering,
 		"a poll behind a warning is answered, kept, pinned and quoted":  asking,
@@ -185,6 +186,19 @@ func newcomer(t *testing.T, s *stage) {
 	for _, p := range []*tab{ada, bob, visitor} {
 		p.quiet()
 	}
+}
+
+func addressing(t *testing.T, s *stage) {
+	sad, hugs, named := s.join(t, "sad"), s.join(t, "hugs"), s.join(t, "named")
+	p := s.page(hugs, "#/post/"+sad.post("a sad day"))
+	p.click(".post .reply")
+	p.fill("#reply-visibility", "followers")
+	p.fill("#reply-text", "hugs, from @named and @nobodyhere too")
+	p.shows("dialog .composer", "For your followers, SAD and everyone you mention.")
+	p.click("dialog .main")
+	p.shows(".post .text", "hugs, from")
+	s.page(sad, "#/notifications").shows("#notifications li", "hugs, from")
+	s.page(named, "#/notifications").shows("#notifications li", "hugs, from")
 }
 
 func audience(t *testing.T, s *stage) {

@@ -1,7 +1,7 @@
 // The form that writes and edits posts.
 
 import { area, check, choice, dateTime, dialog, el, field, form, input, say, takeOut } from './dom.js';
-import { call, get, meet, newKey, part, post, postingDefaults, viewer, whoIs } from './api.js';
+import { call, meet, newKey, part, post, postingDefaults, viewer, whoIs } from './api.js';
 import { complete } from './complete.js';
 import { draft } from './drafts.js';
 import { languages } from './languages.js';
@@ -40,13 +40,20 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
   let stored = JSON.stringify(saved.get());
 
   // A direct reply to a direct message goes to the same people, whomever it mentions.
-  const to = () => (replyTo?.visibility === 'direct' && visibility.value === 'direct' ? readersOf(replyTo) : undefined);
+  const continues = () => replyTo?.visibility === 'direct' && visibility.value === 'direct';
+  // A followers-only post also goes to those whom it mentions, and to the author of its parent.
+  const answered = replyTo && replyTo.author !== viewer().id ? [replyTo.author] : undefined;
+  const recipients = () => (continues() ? { to: readersOf(replyTo) } : visibility.value === 'followers' ? { to: answered, to_mentions: true } : {});
   function hint() {
     const left = maxText - text.value.length;
     if (left < 200) return `${left} characters left`;
-    if (to()) return `Only for ${to().map((user) => nameOf(whoIs(user))).join(', ')}.`;
-    if (visibility.value === 'direct') return /@\w/.test(text.value) ? 'Everyone you mention will see this.' : 'Mention someone, or only you will see this.';
+    if (edit) return ['followers', 'direct'].includes(edit.visibility) ? 'An edit does not change who can see this.' : '';
+    if (continues()) return `Only for ${readersOf(replyTo).map((user) => nameOf(whoIs(user))).join(', ')}.`;
+    const mentions = /@\w/.test(text.value);
+    if (visibility.value === 'direct') return mentions ? 'Everyone you mention will see this.' : 'Mention someone, or only you will see this.';
     if (replyTo && narrower(visibility.value, replyTo.visibility) !== visibility.value) return 'More people will see this than the post you are replying to.';
+    if (visibility.value === 'followers' && answered) return `For your followers, ${nameOf(whoIs(replyTo.author))} and everyone you mention.`;
+    if (visibility.value === 'followers' && mentions) return 'For your followers and everyone you mention.';
     return visibility.value === 'unlisted' ? 'Anyone can see this, but it stays out of public timelines, search and trends.' : '';
   }
   const entered = ({ elements: e } = f) => ({
@@ -78,7 +85,7 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
     const made = edit
       ? await call('PATCH', `/v1/posts/${part(edit.id)}`, { ...content, text: sent.text || undefined, media })
       : await post('/v1/posts', {
-        ...content, text: sent.text, visibility: sent.visibility, to: to(), quote: quote?.id, reply_to: replyTo?.id, media: media.length ? media : undefined, publish_at: at || undefined,
+        ...content, text: sent.text, visibility: sent.visibility, ...recipients(), quote: quote?.id, reply_to: replyTo?.id, media: media.length ? media : undefined, publish_at: at || undefined,
         poll: options.length ? { options, multiple: sent.multiple, ends_at: new Date(Number(at || Date.now()) + sent.hours * 36e5) } : undefined,
       }, key);
     // What was typed while the request was in flight belongs to the next post.
@@ -104,17 +111,9 @@ function composer({ id, done, replyTo, quote, edit, start = '', audience }) {
   });
   complete(text);
   if (replyTo?.visibility === 'direct') meet(readersOf(replyTo)).then(update);
-  if (replyTo?.visibility === 'followers') warn(replyTo, note);
   update();
   const hasOldDefaults = () => Object.entries(postingDefaults.get()).some(([name, value]) => value !== defaults[name]);
   return Object.assign(f, { isStale: () => stored !== JSON.stringify(saved.get()) || (stored === '{}' && attached.isEmpty() && hasOldDefaults()) });
-}
-
-// warn tells the writer of a followers-only reply if the parent's author will not see it.
-async function warn(p, note) {
-  if (p.author === viewer().id) return;
-  const { followed_by: isFollower } = await get(`/v1/users/${part(viewer().id)}/relations/${part(p.author)}`);
-  if (!isFollower) note.textContent = `${nameOf(whoIs(p.author))} does not follow you and will not see this. To reach them, choose “${audiences.direct}” and mention them.`;
 }
 
 // inlineComposer returns a composer for the top of a timeline. Other views, tabs and the dialog share
