@@ -144,7 +144,10 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("graph: %w", err)
 	}
-	texts, err := posts.New(posts.Config{Rows: n.store, Upgrading: n.upgrading, Users: accounts, Relations: relations, Policy: rules, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store})
+	texts, err := posts.New(posts.Config{
+		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
+		Upgrading: n.upgrading, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store,
+	})
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
 	}

@@ -63,6 +63,7 @@ func (r releases) Members() []p2p.Member {
 	all := r.members.Members()
 	for i, m := range all {
 		_, all[i].Outdated = r.outdated.Load(m.ID)
+		all[i].Older = all[i].Outdated
 	}
 	return all
 }

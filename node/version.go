@@ -50,13 +50,18 @@ func (n *Node) mixed() func() bool {
 	}
 }
 
-// upgrading reports whether a node of an earlier release is alive, or is down and may return
-// with its partitions.
-func (n *Node) upgrading() bool {
+// upgrading reports whether the cluster has a node of the first or second release.
+func (n *Node) upgrading() bool { return n.hasMember(func(m p2p.Member) bool { return m.Outdated }) }
+
+// hasOlderNode reports whether the cluster has a node of any release before this one.
+func (n *Node) hasOlderNode() bool { return n.hasMember(func(m p2p.Member) bool { return m.Older }) }
+
+// hasMember reports whether a matching node is alive, or is down and may return with its partitions.
+func (n *Node) hasMember(matches func(p2p.Member) bool) bool {
 	return slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool {
 		owners := n.store.Ring()
-		if !m.Outdated || m.Alive || owners == nil {
-			return m.Outdated
+		if !matches(m) || m.Alive || owners == nil {
+			return matches(m)
 		}
 		entry, listed := owners.View().Member(m.ID)
 		return listed && entry.State != ring.Gone

@@ -110,8 +110,10 @@ type Member struct {
 	// Earlier means that the node runs a build of the first release, which announces no
 	// name.
 	Earlier bool
-	// Outdated means that the node runs a build of any release before this one.
+	// Outdated means that the node runs a build of the first or second release.
 	Outdated bool
+	// Older means that the node runs a build of any release before this one.
+	Older bool
 }
 
 // MaxName bounds the name of a node, in bytes.

@@ -19,7 +19,7 @@ import (
 const (
 	metaVersion = 2
 	edgeNode    = 1
-	release     = 3   // raise it with each release
+	release     = 4   // raise it with each release
 	maxAddr     = 128 // the longest description fits into memberlist's 512 bytes
 )
 

@@ -115,9 +115,23 @@ func TestAMemberThatAnnouncesNoReleaseIsOutdated(t *testing.T) {
 		}
 		meta = meta[:len(meta)-ed25519.SignatureSize-cut]
 		s.learn(&memberlist.Node{Name: string(id), Meta: append(meta, ed25519.Sign(key, signed(s.label, id, meta))...)})
-		if m, known := s.Member(id); !known || m.Outdated != outdated || m.Earlier {
+		if m, known := s.Member(id); !known || m.Outdated != outdated || m.Older != outdated || m.Earlier {
 			t.Errorf("without the last %d bytes: %+v", cut, m)
 		}
+	}
+}
+
+func TestAMemberOfThePreviousReleaseIsOlderButNotOutdated(t *testing.T) {
+	t.Parallel()
+	s := start(t, nil)
+	key, id := identity(t)
+	meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", false, 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.learn(&memberlist.Node{Name: string(id), Meta: meta})
+	if m, _ := s.Member(id); !m.Older || m.Outdated {
+		t.Errorf("%+v", m)
 	}
 }
 

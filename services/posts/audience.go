@@ -174,7 +174,7 @@ func isUndecided(n social.NewPost, p social.Post) bool {
 // undecided returns p as only its author sees it, and the write that creates it so. Fan-out then gives it
 // the default visibility, or that of p if it is narrower. An earlier release would never do that.
 func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store.Write, error) {
-	if n.ToMentions || s.upgrading() {
+	if n.ToMentions || s.hasOlderNode() {
 		return p, store.Write{}, errNoDefault
 	}
 	widest := p.Visibility

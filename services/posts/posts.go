@@ -40,8 +40,9 @@ type Config struct {
 	Relations Relations
 	// Policy vets what members write. If nil, everything is allowed.
 	Policy Policy
-	// Upgrading reports whether the cluster has a node of an earlier release. Nil means never.
-	Upgrading func() bool
+	// Upgrading reports whether the cluster has a node of the first or second release, and HasOlderNode
+	// whether it has one of any release before this. Nil means never.
+	Upgrading, HasOlderNode func() bool
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention on its host alone.
 	PublicURL string
 	// Now is the wall clock. Nil means time.Now.
@@ -73,7 +74,8 @@ type Service struct {
 	marksOf       *cache.Cache[marked]
 	known         *cache.Cache[account]
 	screens       *cache.Cache[screens]
-	upgrading     func() bool
+	upgrading     func() bool // may be nil
+	hasOlderNode  func() bool
 	results       *cache.Cache[result]
 	pages         *cache.Cache[page]
 	clock         *clock
@@ -89,13 +91,13 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Current == nil {
 		cfg.Current = func(context.Context, store.Slot) bool { return false }
 	}
-	if cfg.Upgrading == nil {
-		cfg.Upgrading = func() bool { return false }
+	if cfg.HasOlderNode == nil {
+		cfg.HasOlderNode = func() bool { return false }
 	}
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, upgrading: cfg.Upgrading, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, upgrading: cfg.Upgrading, hasOlderNode: cfg.HasOlderNode, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

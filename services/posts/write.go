@@ -84,7 +84,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 		return n, err
 	case isUndecided(n, p):
 		return n, errNoDefault
-	case kept.To != nil && p.Visibility == social.Followers && s.upgrading(): // an earlier release would refuse it
+	case kept.To != nil && p.Visibility == social.Followers && s.hasOlderNode(): // an earlier release would refuse it
 		return n, social.ErrUpgrading
 	}
 	if len(kept.Names) == 0 {

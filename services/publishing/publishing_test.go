@@ -42,7 +42,7 @@ func newWorld(t *testing.T, publicURL string) *world {
 	w.users = must(users.New(users.Config{Rows: w.rows, HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}}))
 	w.graph = must(graph.New(graph.Config{Rows: w.rows, Users: w.users}))
 	w.posts = must(posts.New(posts.Config{
-		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL, Upgrading: func() bool { return w.upgrading },
+		Rows: w.rows, Users: w.users, Relations: w.graph, Policy: w, PublicURL: publicURL, HasOlderNode: func() bool { return w.upgrading },
 	}))
 	w.Service = publishing.Service{Posts: w.posts, Scheduler: w, Moderation: w}
 	for _, name := range names {
