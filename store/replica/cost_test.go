@@ -100,6 +100,8 @@ func TestAnIdlePairExchangesLittle(t *testing.T) {
 func (c *cluster) stored(id p2p.NodeID) uint64 {
 	c.t.Helper()
 	c.settle()
+	c.write(context.Background(), id, put(key(1, "last"), "")) // the newest commit stays in the change log, however large
+	c.settle()
 	c.quiet()
 	last, err := c.on(id).Changes(context.Background(), 0, 1<<30)
 	if err == nil && len(last) > 0 {

@@ -148,6 +148,7 @@ func TestAFollowThatIsMissingOrForeignIsDetected(t *testing.T) {
 		if err := magda.account.As(at).Unfollow(t.Context(), magda.id, page.Items[0].ID); err != nil {
 			t.Fatal(err)
 		}
+		time.Sleep(5 * time.Second) // virtual: until fan-out has removed the follower, that answer is right
 		var what []string
 		for _, m := range cfg.verdict(t).Mismatches {
 			if m.User == "magda" || m.User == page.Items[0].Username {
