@@ -1,7 +1,6 @@
 package text
 
 import (
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -67,13 +66,21 @@ func atHost(s string, hosts []string) (n int) {
 	}
 	s = s[size:]
 	for _, host := range hosts {
-		for _, h := range [...]string{host, (&url.URL{Host: host}).Hostname()} {
+		for _, h := range [...]string{host, withoutPort(host)} {
 			if h != "" && len(s) >= len(h) && strings.EqualFold(s[:len(h)], h) && endsHost(s[len(h):]) {
 				n = max(n, size+len(h))
 			}
 		}
 	}
 	return n
+}
+
+// withoutPort returns a host without its port. An IPv6 address keeps its brackets.
+func withoutPort(host string) string {
+	if i := strings.LastIndexByte(host, ':'); i > strings.LastIndexByte(host, ']') {
+		return host[:i]
+	}
+	return host
 }
 
 // endsHost reports whether a text that follows a host's name adds nothing to that name, and no port.
