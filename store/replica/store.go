@@ -43,8 +43,8 @@ type Config struct {
 
 	// Indexed reports whether ScanIndex supports a family.
 	Indexed func(store.Family) bool
-	// Public reports whether IndexRange.Public selects a row of an indexed family. The answer
-	// must not change while the row exists. Nil means no row.
+	// Public reports whether IndexRange.Public selects a row of an indexed family. Once true,
+	// it must stay true while the row exists. Nil means no row.
 	Public func(store.Family, crdt.Row) bool
 	// Stamp returns a number that depends on a key alone and is mostly higher for newer rows, such
 	// as a time in the key, or 0. New rows that have one are written faster. Nil means 0 for all.

@@ -451,20 +451,22 @@ func (t *txn) put(k store.Key, r *staged) {
 	grown.bytes += int64(size - r.size)
 	grown.rows += one(size > 0) - one(r.size > 0)
 	grown.marks += one(len(r.row.Removed) > 0) - one(r.marked)
-	if exists := r.row.Exists(); exists != r.existed && t.s.cfg.Indexed(k.Family) {
-		if exists {
-			t.index(k, r.row)
-		} else {
-			t.unindex(k)
-		}
+	switch {
+	case !t.s.cfg.Indexed(k.Family):
+	case r.row.Exists():
+		t.index(k, r)
+	case r.existed:
+		t.unindex(k)
 	}
 }
 
-// index adds a new row of an indexed family to the indexes.
-func (t *txn) index(k store.Key, row crdt.Row) {
+// index adds a row of an indexed family to the indexes. Any change may have made it public.
+func (t *txn) index(k store.Key, r *staged) {
 	slot := t.keep(binary.BigEndian.AppendUint16(t.bytes, uint16(k.Slot)))
-	t.batch.Put(t.keep(appendIndexKey(t.bytes, spaceIndex, k.Family, k.Sort)), slot)
-	if t.s.cfg.Public != nil && t.s.cfg.Public(k.Family, row) {
+	if !r.existed {
+		t.batch.Put(t.keep(appendIndexKey(t.bytes, spaceIndex, k.Family, k.Sort)), slot)
+	}
+	if t.s.cfg.Public != nil && t.s.cfg.Public(k.Family, r.row) {
 		t.batch.Put(t.keep(appendIndexKey(t.bytes, spacePublic, k.Family, k.Sort)), slot)
 	}
 }

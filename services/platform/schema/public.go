@@ -7,13 +7,17 @@ import (
 )
 
 // Public reports whether store.IndexRange.Public selects a row: it is a public post, and no repost.
-// Neither changes while a post exists.
+// An undecided post becomes public later, but no public post stops being one.
 func Public(f store.Family, row crdt.Row) bool {
 	if f != FamilyPost {
 		return false
 	}
 	if _, repost := row.Field(FieldRepostOf); repost {
 		return false
+	}
+	if IsSet(row, FieldDecided) {
+		var p social.Post
+		return applyDecision(&p, row) == nil && p.Visibility == social.Public
 	}
 	var rec postRecord
 	value, err := birthValue(row)
