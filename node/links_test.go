@@ -95,11 +95,14 @@ func TestBlocksMutesAndRemovedRepostsHoldOnEveryNodeOnceTheyAreAnswered(t *testi
 func TestPostsThatAreMergedOnReadAreNoOlderThanOtherCachedRows(t *testing.T) {
 	sharded.inTown(t, func(w *town) {
 		ctx := w.t.Context()
-		w.done(w.as("ada", 0).FollowTag(ctx, "grapes"))
-		for i := range 3 {
+		for i := range 8 {
+			tag := fmt.Sprint("grape", i)
+			w.done(w.as("ada", 0).FollowTag(ctx, tag))
+			w.rest()
 			w.done(w.as("ada", 0).Home(ctx, firstPage))
-			w.done(w.as("bob", 1).Post(ctx, client.NewPost{Text: fmt.Sprint("#grapes ", i)}))
-			time.Sleep(500 * time.Millisecond)
+			time.Sleep(1100 * time.Millisecond) // without a lease, nothing is pushed
+			w.done(w.as("bob", 1).Post(ctx, client.NewPost{Text: "#" + tag}))
+			time.Sleep(300 * time.Millisecond)
 			w.same(fmt.Sprint(i+1), len(sure(w.as("ada", 0).Home(ctx, firstPage)).Items))
 		}
 	})

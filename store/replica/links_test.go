@@ -2,6 +2,7 @@ package replica_test
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -84,18 +85,25 @@ func TestAWriteDoesNotWaitForALivingOwnerThatNobodyReaches(t *testing.T) {
 
 func TestTheLastWritesOfACrashedCoordinatorReachTheOtherOwnersWithinSeconds(t *testing.T) {
 	t.Parallel()
-	simulateBits(t, 4, 12, lan, func(c *cluster) {
-		for range 4 {
-			k, owners, _ := c.away()
-			c.write(everywhere(), owners[0], put(k, "v"))
-			c.net.Sever(owners[0], owners[2])
-			c.write(c.t.Context(), owners[0], remove(k))
-			c.crash(owners[0])
-			time.Sleep(3 * time.Second)
-			keeper{c, owners[2]}.shows("", k, "")
-			c.net.Heal()
-			c.start(owners[0])
-			c.settle()
+	simulateBits(t, 4, 12, lan, func(c *cluster) { // where a peer's turn comes every 11 seconds
+		for n := 1; n < 12; n++ {
+			for _, p := range c.on(id(n)).Status() {
+				if !slices.Contains(p.Owners, id(n)) {
+					continue
+				}
+				k, others := key(int(p.First), "k"), slices.DeleteFunc(slices.Clone(p.Owners), func(o p2p.NodeID) bool { return o == id(n) })
+				c.write(everywhere(), id(n), put(k, "v"))
+				c.net.Sever(id(n), others[0])
+				c.write(c.t.Context(), id(n), remove(k))
+				c.crash(id(n))
+				time.Sleep(2500 * time.Millisecond)
+				keeper{c, others[0]}.shows("", k, "")
+				c.net.Heal()
+				c.start(id(n))
+				c.settle()
+				time.Sleep(5 * time.Second)
+				break
+			}
 		}
 	})
 }
