@@ -43,9 +43,13 @@ func (n *Network) severed(ctx context.Context, from, to p2p.NodeID) error {
 	if since.IsZero() {
 		return nil
 	}
-	if time.Since(since) < severedAfter {
-		<-ctx.Done()
-		return ctx.Err()
+	if left := severedAfter - time.Since(since); left > 0 {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(left):
+			return p2p.ErrLost
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
