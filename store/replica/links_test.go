@@ -153,3 +153,16 @@ func TestAnOwnerWithAFullDiskStopsServingWhatItCannotCatchUpWith(t *testing.T) {
 		keeper{c, id(2)}.shows("", k, "")
 	})
 }
+
+func TestAWriteToAllOwnersGetsASecondCopyElsewhereIfOnlyOneOwnerIsLeft(t *testing.T) {
+	t.Parallel()
+	simulate(t, 5, lan, func(c *cluster) {
+		k, owners, _ := c.away()
+		c.crash(owners[1])
+		c.crash(owners[2])
+		time.Sleep(3 * time.Second)
+		if receipt, err := c.on(owners[0]).Write(everywhere(), put(k, "v")); !errors.Is(err, store.ErrDurability) || receipt.Copies != 2 {
+			t.Errorf("%+v, %v", receipt, err)
+		}
+	})
+}

@@ -195,6 +195,10 @@ func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delive
 	for {
 		have, possible, progress := d.copies(s.alive, ownersOnly)
 		receipt.Copies = have
+		if ownersOnly && possible < min(wanted, defaultCopies) { // it must not be less durable than an ordinary write
+			receipt, _ = s.waitCopies(ctx, receipt, d, store.Default)
+			return receipt, store.ErrDurability
+		}
 		enlisted := possible < wanted && !ownersOnly && s.enlist(d, wanted-possible)
 		if have >= wanted || have >= possible && !enlisted { // nothing to wait for
 			return receipt, enough(have, wanted, durability)
