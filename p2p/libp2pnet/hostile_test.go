@@ -10,6 +10,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -153,7 +154,8 @@ func TestStreamsWithoutEndAreRefusedBeyondABound(t *testing.T) {
 	}
 	eventually(t, "streams are refused", func() bool { return member.refusedFor(refusedStreams) > 0 })
 	for _, c := range member.swarm.ConnsToPeer(l.ID()) {
-		if n := len(c.GetStreams()); n > maxPeerStreams {
+		outbound := func(s network.Stream) bool { return s.Stat().Direction == network.DirOutbound }
+		if n := len(slices.DeleteFunc(c.GetStreams(), outbound)); n > maxPeerStreams {
 			t.Errorf("%d streams stand", n)
 		}
 	}
