@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strconv"
 	"strings"
@@ -40,6 +41,29 @@ var loadReference = sync.OnceValues(func() (*reference, error) {
 	r.compiler.AssertFormat()
 	return r, r.compiler.AddResource("urn:mastodon", document)
 })
+
+// The other tests pass each reply to checkSchema, which can check little without the document.
+// This test then reports a skip, so that the gap is visible.
+func TestRepliesAreCheckedAgainstMastodonsSchema(t *testing.T) {
+	t.Parallel()
+	if must(loadReference()) == nil {
+		t.Skipf("%s is missing, so no reply is checked against Mastodon's schema", schemaFile)
+	}
+	recorder := &errorRecorder{TB: t}
+	request := httptest.NewRequest("GET", "/api/v1/statuses/1", nil)
+	checkSchema(recorder, request, reply{status: http.StatusOK, body: []byte(`{"id":1}`)})
+	if !recorder.failed {
+		t.Error("a status with nothing but a numeric id passes the check")
+	}
+}
+
+// errorRecorder records a failure instead of failing the test.
+type errorRecorder struct {
+	testing.TB
+	failed bool
+}
+
+func (r *errorRecorder) Errorf(string, ...any) { r.failed = true }
 
 // checkSchema checks that an error has Mastodon's form, and that any other reply matches the
 // document, if that describes it.
