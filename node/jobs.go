@@ -46,7 +46,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	others := &clocks{transport: n.deps.Transport, now: n.deps.Now, known: map[p2p.NodeID]*clock{}}
 	n.jobs = jobs.New(jobs.Config{
 		Rows: n.store, Nodes: (*brokers)(n), TokenKey: n.deps.Secret.Key("worker tokens"),
-		Stopping: stopping, Upgrading: n.upgrading, Now: n.deps.Now, Metrics: metrics,
+		Stopping: stopping, Now: n.deps.Now, Metrics: metrics,
 		Ahead: func(ctx context.Context, slot store.Slot) time.Duration {
 			if owners := (*brokers)(n).Owners(slot); len(owners) > 0 {
 				return others.ahead(ctx, p2p.NodeID(owners[0]))
@@ -59,7 +59,7 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 
 // startOwnJobs starts to do the jobs that the returned service and moderation take on.
 func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
-	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Upgrading: n.upgrading, Now: n.deps.Now}
+	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
 	n.parts.add("built-in jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
 			social.PostsQueue: later.Publish, social.ExportsQueue: later.Export, social.ImportsQueue: later.Import, social.HeldQueue: moderators.Lapse,

@@ -56,9 +56,6 @@ func (s *Service) AddBatch(ctx context.Context, who social.Identity, queue, once
 	if len(jobs) < 1 || len(jobs) > social.MaxJobsAdded {
 		return nil, social.InvalidField("jobs", "must have 1 to %d jobs; split larger batches into several requests", social.MaxJobsAdded)
 	}
-	if once != "" && s.cfg.Upgrading() { // an earlier release cannot tell the age of the key, and would forget it
-		return nil, social.ErrUpgrading
-	}
 	b := batch{who: who, once: s.once(who, queue, once), jobs: slices.Clone(jobs)}
 	b.once.Scope = "jobs"
 	for i := range b.jobs {
@@ -120,8 +117,8 @@ func (s *Service) add(ctx context.Context, b batch) ([]social.Job, error) {
 func (s *Service) insert(ctx context.Context, b batch, remember schema.Remember) ([]social.Job, error) {
 	user, queue := b.who.User, b.jobs[0].Queue
 	existing := make([]social.Job, len(b.jobs))
-	// An earlier release reads the time of a job from its id, and so does the report on a held post.
-	derived := b.once.Key != "" && queue != social.HeldQueue && !s.cfg.Upgrading()
+	// The report on a held post reads the time of the job from its id.
+	derived := b.once.Key != "" && queue != social.HeldQueue
 	for range addTries {
 		began, now := time.Now(), s.now(ctx, b.who)
 		var lead time.Duration

@@ -1,7 +1,6 @@
 package jobs_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
@@ -117,27 +116,6 @@ func TestAnIdempotencyKeyRemembersTheJobThatWaitedWithTheSameKey(t *testing.T) {
 		w.finish(w.gets("first"))
 		if again := w.add("second", keyed, once("request")); again.ID != first.ID {
 			t.Errorf("the repeated request made job %s beside %s", again.ID, first.ID)
-		}
-	})
-}
-
-func TestWhatAnEarlierReleaseWouldGetWrongWaitsForTheUpgrade(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		w.upgrading.Store(true)
-		if j := w.add("one", once("k")); !social.TimeOf(j.ID).Equal(j.CreatedAt) {
-			t.Errorf("an earlier release would show the time %s for %+v", social.TimeOf(j.ID), j)
-		}
-		refusedWith(t, social.Unavailable, w.service.Pause(t.Context(), w.who, "q"))
-		_, err := w.service.AddBatch(t.Context(), w.who, "q", "k", numbered(2))
-		refusedWith(t, social.Unavailable, err)
-		for cron, known := range map[string]bool{
-			"@daily": true, "*/5 1-3,22 L jan mon-fri": true, "0 0 0 ? * 5L 2030": true, "0 0 * * FRI#2": true,
-			"@midnight": false, "@every 1h": false, "0 0 * * FRI-MON": false, "0 0 LW * *": false, "0 0 * * monday": false, "TZ=UTC 0 0 * * *": false, "H * * * *": false,
-		} {
-			_, err := w.service.SetSchedule(t.Context(), w.who, social.JobSchedule{Queue: "q", Name: "s", Cron: cron, Payload: json.RawMessage("1")})
-			if known && err != nil || !known && social.KindOf(err) != social.Unavailable {
-				t.Errorf("%s: %v", cron, err)
-			}
 		}
 	})
 }

@@ -50,10 +50,6 @@ var (
 	cronLast = regexp.MustCompile(`^(\d)(?:L|#-1)$`)
 	// cronSpecial matches the items that are left to the library.
 	cronSpecial = regexp.MustCompile(`^(H\(\d+-\d+\)(/\d+)?|L(W|-\d+)?|\d+W|\d#[\dL])$`)
-
-	// earlierCron matches the spellings that an earlier release reads, apart from ranges that wrap.
-	earlierCron = regexp.MustCompile(`^(@(YEARLY|ANNUALLY|MONTHLY|WEEKLY|DAILY|HOURLY|\d+MINUTES|ALWAYS|EVERYSECOND)|` +
-		`((([*?]|(\d+|[A-Z]{3})(-(\d+|[A-Z]{3}))?)(/\d+)?|L|\d+W|(\d|[A-Z]{3})(L|#\d))([, ]|$))+)$`)
 )
 
 // cronField is one of the fields of a cron expression.
@@ -101,7 +97,6 @@ func parseCron(user string, s social.JobSchedule) (t timetable, err error) {
 		return t, social.InvalidField("zone", "must be a time zone, such as Europe/Paris or UTC")
 	}
 	text = strings.Join(strings.Fields(strings.ToUpper(text)), " ")
-	t.recent = named != "" || !earlierCron.MatchString(text)
 	if interval, ok := strings.CutPrefix(text, "@EVERY "); ok {
 		if t.every, err = time.ParseDuration(strings.ToLower(interval)); err != nil || t.every < time.Second || t.every > social.MaxJobDelay {
 			return t, social.InvalidField("cron", "@every needs a duration from a second to a year, such as @every 1h30m")
@@ -136,7 +131,7 @@ func (t *timetable) parse(fields []string, seed string) error {
 		items := strings.Split(field, ",")
 		for n, item := range items {
 			var ok bool
-			if items[n], ok = t.translate(i, item); !ok {
+			if items[n], ok = translate(i, item); !ok {
 				return fmt.Errorf("%q is not a valid %s (%d to %d)", item, cronFields[i].name, cronFields[i].min, cronFields[i].max)
 			}
 		}
@@ -152,14 +147,14 @@ func (t *timetable) parse(fields []string, seed string) error {
 }
 
 // translate returns an item of a field as the library spells it, and false if it is certainly wrong.
-func (t *timetable) translate(field int, item string) (string, bool) {
+func translate(field int, item string) (string, bool) {
 	f := cronFields[field]
 	item = cronName.ReplaceAllStringFunc(item, f.number)
 	if item == "*" || item == "?" {
 		return "*", true
 	}
 	if m := cronRange.FindStringSubmatch(item); m != nil && item != "" {
-		return t.expand(field, m[1], m[2], m[3])
+		return expand(field, m[1], m[2], m[3])
 	}
 	if field == yearField {
 		return "", false
@@ -198,7 +193,7 @@ func (f cronField) number(name string) string {
 
 // expand lists the values of a range with a step, of which each part may be empty. The library
 // refuses some that crons accept, such as */60.
-func (t *timetable) expand(field int, from, to, by string) (string, bool) {
+func expand(field int, from, to, by string) (string, bool) {
 	f := cronFields[field]
 	number := func(text string, otherwise int) int {
 		if n, err := strconv.Atoi(text); err == nil {
@@ -227,7 +222,7 @@ func (t *timetable) expand(field int, from, to, by string) (string, bool) {
 		return "", false
 	}
 	if first > last { // FRI-MON
-		last, t.recent = last+cycle, true
+		last += cycle
 	}
 	var values []string
 	for v := first; v <= last; v += step {

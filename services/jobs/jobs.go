@@ -33,8 +33,6 @@ type Config struct {
 	// Stopping reports whether this node is about to stop. Then nobody waits for jobs here any
 	// longer. Nil means never.
 	Stopping func() bool
-	// Upgrading reports whether the cluster has a node of an earlier release. Nil means never.
-	Upgrading func() bool
 	// Ahead returns by how much the clock of the node that leads the partition of a slot is ahead
 	// of this node's. Nil means not at all.
 	Ahead   func(context.Context, store.Slot) time.Duration
@@ -57,9 +55,6 @@ func New(cfg Config) *Service {
 	}
 	if cfg.Stopping == nil {
 		cfg.Stopping = func() bool { return false }
-	}
-	if cfg.Upgrading == nil {
-		cfg.Upgrading = func() bool { return false }
 	}
 	if cfg.Ahead == nil {
 		cfg.Ahead = func(context.Context, store.Slot) time.Duration { return 0 }

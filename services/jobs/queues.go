@@ -16,9 +16,6 @@ func (s *Service) Pause(ctx context.Context, who social.Identity, queue string) 
 	if err := checkOpen(who, queue); err != nil {
 		return err
 	}
-	if s.cfg.Upgrading() {
-		return social.ErrUpgrading
-	}
 	return s.inQueue(ctx, who.User, queue, store.Write{Serial: true, Mutations: []store.Mutation{setPaused(who.User, queue, true)}})
 }
 

@@ -26,9 +26,6 @@ func (s *Service) SetSchedule(ctx context.Context, who social.Identity, in socia
 	if err != nil {
 		return none, err
 	}
-	if table.recent && s.cfg.Upgrading() {
-		return none, social.ErrUpgrading
-	}
 	now := s.cfg.Now()
 	if in.Zone, in.NextAt = table.zone.String(), table.next(now); in.NextAt.IsZero() {
 		return none, errNoTime

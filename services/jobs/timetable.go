@@ -14,7 +14,6 @@ type timetable struct {
 	every     time.Duration      // the interval, if there is no spec
 	zone      *time.Location
 	everyHour bool // the hour begins with a star
-	recent    bool // an earlier release cannot read the expression
 }
 
 var errNoTime = social.InvalidField("cron", "never matches a future time; check the day, month and year")

@@ -18,7 +18,7 @@ import (
 
 // A worker token names its account, its id and its queue, and is signed with a key of the cluster.
 // It is valid while its row exists, which has no secret. It shares nothing with the tokens of
-// log-ins, so no other part of the program, and no earlier release, can take it for one.
+// log-ins, so no other part of the program can take it for one.
 
 var errBadToken = social.Errorf(social.Unauthenticated, "the worker token is not valid, or was revoked; create another with `grapevine jobs tokens create QUEUE`")
 
@@ -79,9 +79,6 @@ func (s *Service) NewToken(ctx context.Context, who social.Identity, queue, desc
 	}
 	if strings.ContainsFunc(description, unicode.IsControl) || utf8.RuneCountInString(description) > social.MaxKeyDescription {
 		return none, social.InvalidField("description", "must have at most %d characters, and no control characters", social.MaxKeyDescription)
-	}
-	if s.cfg.Upgrading() { // an earlier release would refuse the token, and keep its row for ever
-		return none, social.ErrUpgrading
 	}
 	key := schema.Once{Rows: s.cfg.Rows, Now: s.cfg.Now, User: who.User, Scope: "worker token of " + queue, Key: once}
 	t, err := schema.Perform(ctx, key, func(ctx context.Context, id string) (social.WorkerToken, error) {

@@ -38,8 +38,5 @@ func TestAWorkerTokenIsShownOnceAndEndsWithItsAccount(t *testing.T) {
 		}
 		_, err = w.service.NewToken(t.Context(), w.who, social.ImportsQueue, "", "")
 		refusedFor(t, "queue", err)
-		w.upgrading.Store(true)
-		_, err = w.service.NewToken(t.Context(), w.who, "q", "", "")
-		refusedWith(t, social.Unavailable, err)
 	})
 }

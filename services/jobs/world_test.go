@@ -21,12 +21,11 @@ import (
 
 // world is an account with a store and nodes, of which one leads. It lives in a synctest bubble.
 type world struct {
-	t         *testing.T
-	rows      *servicetest.Store
-	who       social.Identity
-	service   *jobs.Service
-	linger    atomic.Int64 // see lingering
-	upgrading atomic.Bool
+	t       *testing.T
+	rows    *servicetest.Store
+	who     social.Identity
+	service *jobs.Service
+	linger  atomic.Int64 // see lingering
 
 	mu     sync.Mutex
 	passed time.Duration // by which clocks are ahead
@@ -50,7 +49,7 @@ func inBubble(t *testing.T, test func(*testing.T, *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, rows: servicetest.New(nil), nodes: map[string]*jobs.Broker{}}
 		w.who.User = social.NewID(4711, time.Now())
-		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, TokenKey: []byte("secret"), Now: w.now, Upgrading: w.upgrading.Load})
+		w.service = jobs.New(jobs.Config{Rows: w.rows, Nodes: w, TokenKey: []byte("secret"), Now: w.now})
 		w.start("a")
 		w.lead("a")
 		test(t, w)

@@ -51,10 +51,8 @@ type Config struct {
 	Jobs Jobs
 	// Resets returns the messages that a request of SendReset leads to.
 	Resets func(ctx context.Context, username, address string) ([]social.MailMessage, error)
-	// Upgrading reports whether some node runs a build that would leave the queue's jobs waiting.
-	Upgrading func() bool
-	Now       func() time.Time
-	Log       *slog.Logger
+	Now    func() time.Time
+	Log    *slog.Logger
 }
 
 // Service sends e-mail. It is safe for concurrent use.
@@ -109,10 +107,10 @@ func (s *Service) SendReset(ctx context.Context, username, address string) error
 	return s.submit(ctx, task{Username: username, Address: address})
 }
 
-// submit queues a task. This node does it itself if mail is only logged, and during an upgrade.
+// submit queues a task. This node does it itself if mail is only logged.
 func (s *Service) submit(ctx context.Context, t task) error {
 	t.ID, t.At = rand.Text(), s.cfg.Now()
-	if s.server != nil && !s.cfg.Upgrading() {
+	if s.server != nil {
 		return s.enqueue(ctx, t, "")
 	}
 	select {

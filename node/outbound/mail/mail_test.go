@@ -28,8 +28,7 @@ import (
 // world is a service with its job queue and its SMTP server.
 type world struct {
 	*mail.Service
-	jobs      []social.NewJob
-	upgrading bool
+	jobs []social.NewJob
 
 	replies  map[string]string // by command, instead of the usual ones; "" hangs up
 	commands []string
@@ -73,7 +72,6 @@ func (w *world) serve(conn net.Conn) {
 func (w *world) open(cfg mail.Config) (err error) {
 	cfg.Server, cfg.From = cmp.Or(cfg.Server, "smtp://localhost"), "Town <hello@example.org>"
 	cfg.Key, cfg.Jobs, cfg.Now, cfg.Log = make([]byte, 32), w, time.Now, slog.New(slog.DiscardHandler)
-	cfg.Upgrading = func() bool { return w.upgrading }
 	cfg.Resets = func(_ context.Context, _, address string) ([]social.MailMessage, error) {
 		return []social.MailMessage{{Template: social.MailReset, To: address, Username: "ada"}, {Template: social.MailReset, To: address, Username: "bob"}}, nil
 	}
@@ -194,21 +192,6 @@ func TestEachMessageOfAResetIsOneJob(t *testing.T) {
 		}
 		if got := fmt.Sprintln(w.work(1), w.work(1), len(w.jobs), w.work(2), w.work(3), len(w.messages)); got != "done done 4 done done 2\n" {
 			t.Error(got)
-		}
-	})
-}
-
-func TestDuringAnUpgradeANodeSendsItselfAndQueuesWhatFails(t *testing.T) {
-	t.Parallel()
-	inWorld(t, mail.Config{}, func(t *testing.T, w *world) {
-		w.upgrading, w.jobs = true, nil
-		go w.Run(t.Context())
-		for i, replies := range []map[string]string{nil, {"MAIL": "421 busy"}} {
-			w.replies = replies
-			err := w.Send(t.Context(), reset)
-			if synctest.Wait(); err != nil || len(w.messages) != 1 || len(w.jobs) != i {
-				t.Errorf("%d sent and %d queued: %v", len(w.messages), len(w.jobs), err)
-			}
 		}
 	})
 }

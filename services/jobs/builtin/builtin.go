@@ -39,9 +39,7 @@ type Service struct {
 	Files   *files.Service
 	// Hold keeps a post for the moderators.
 	Hold func(context.Context, social.Identity, social.NewPost) (social.Job, error)
-	// Upgrading reports whether a node of an earlier release may be the one to do a job.
-	Upgrading func() bool
-	Now       func() time.Time
+	Now  func() time.Time
 }
 
 func (s *Service) order(ctx context.Context, who social.Identity, job social.NewJob, payload any, files ...string) (_ social.Job, err error) {
@@ -109,11 +107,6 @@ func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.N
 	n, err := s.Posts.Check(ctx, who, n, at)
 	if err != nil && !errors.Is(err, social.ErrReview) {
 		return n, err
-	}
-	// An earlier release would refuse an unlisted post when it is due. It would ignore To, and deliver
-	// to those whom the text mentions.
-	if (n.To != nil || n.Visibility == social.Unlisted) && s.Upgrading() {
-		return n, social.ErrUpgrading
 	}
 	return n, nil
 }
