@@ -200,6 +200,7 @@ func (w *Worker) Run(ctx context.Context) error {
 
 // loop reads changes as they are appended. While there is work, it also announces, takes
 // over and saves the cursor every beat.
+// It does not use logtail, which can neither stop reading at a full backlog nor beat this fast.
 func (w *Worker) loop(ctx context.Context, appended <-chan struct{}, saved uint64) {
 	unread, savedAt := true, time.Now()
 	timer, armed := time.NewTimer(beat), true

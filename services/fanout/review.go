@@ -85,6 +85,7 @@ func newReview(ctx context.Context, w *Worker) (*review, error) {
 }
 
 // run compares pairs until ctx ends. The rest is done after the next start.
+// It does not use logtail, which cannot stop reading in mid-chunk when too many pairs wait.
 func (r *review) run(ctx context.Context) {
 	appended, stop := r.worker.cfg.Log.Appended()
 	defer stop()

@@ -330,6 +330,7 @@ func (h *hub) read(ctx context.Context, f *feed) error {
 }
 
 // followLog wakes the feeds of this node as its change log grows. While there are none, it sleeps.
+// It does not use logtail, whose durable cursor would retain and replay changes that no stream wants.
 func (h *hub) followLog(ctx context.Context) {
 	appended, stop := h.cfg.Store.Appended()
 	defer stop()
