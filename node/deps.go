@@ -15,10 +15,10 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/node/config"
 	"grapevine/p2p"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/previews"
 	"grapevine/services/search/text"
 	"grapevine/services/users"
-	"grapevine/services/webhooks"
 	"grapevine/store"
 	"grapevine/store/archive"
 	"grapevine/store/blocks"
@@ -81,8 +81,8 @@ type Deps struct {
 	Cached func(store.Family) bool
 	// HashCost is the cost of password hashes; zero means the default.
 	HashCost users.Cost
-	// Webhooks delivers to webhooks; nil means over HTTP.
-	Webhooks webhooks.Sender
+	// Webhooks sends webhooks and push messages; nil means over HTTP.
+	Webhooks delivery.Poster
 	// DialMail connects to the SMTP server; nil means over TCP.
 	DialMail func(ctx context.Context, network, address string) (net.Conn, error)
 	// Web reads the pages that posts link to; nil means over HTTP, if the configuration has it so.

@@ -63,7 +63,6 @@ func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives 
 	n.parts.add("built-in jobs", until(func(ctx context.Context) {
 		n.jobs.Serve(ctx, broker, map[string]jobs.Work{
 			social.PostsQueue: later.Publish, social.ExportsQueue: later.Export, social.ImportsQueue: later.Import, social.HeldQueue: moderators.Lapse,
-			social.MailQueue: n.mail.Work,
 		})
 	}))
 	return later

@@ -189,7 +189,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	n.parts.add("the recount after an upgrade", n.onceServing(func(ctx context.Context) { moderators.Recount(ctx, n.upgrading) }))
 	later := n.startOwnJobs(broker, texts, archives, moderators)
-	pushes, err := n.startPush(broker, accounts, inbox)
+	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, texts})
 	if err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Conversations: talks,
 		Live:          n.startLive(metrics, texts, inbox),
 		Changes:       feed,
-		Webhooks:      n.startWebhooks(metrics, content{inbox, texts}),
+		Webhooks:      hooks,
 		Jobs:          n.jobs,
 		Background:    later,
 		AccessKeys:    n.objects,

@@ -19,8 +19,8 @@ import (
 	"grapevine/node"
 	"grapevine/node/client"
 	"grapevine/node/config"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/social"
-	"grapevine/services/webhooks"
 )
 
 // oauthApp is an app that is registered in a town.
@@ -234,9 +234,9 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 // busyPushService asks for a pause of ten minutes after each message, and reports when each came.
 type busyPushService chan time.Time
 
-func (b busyPushService) Send(context.Context, webhooks.Request) (webhooks.Reply, error) {
+func (b busyPushService) Send(context.Context, delivery.Request) (delivery.Reply, error) {
 	b <- time.Now()
-	return webhooks.Reply{Status: http.StatusTooManyRequests, RetryAfter: 10 * time.Minute}, nil
+	return delivery.Reply{Status: http.StatusTooManyRequests, RetryAfter: 10 * time.Minute}, nil
 }
 
 func TestAPushMessageWaitsForRetryAfter(t *testing.T) {

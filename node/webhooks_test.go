@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/services/webhooks"
+	"grapevine/services/platform/delivery"
 )
 
 // inboxOfHooks receives webhook requests in place of the network.
@@ -25,21 +25,21 @@ func newInboxOfHooks() *inboxOfHooks {
 	return &inboxOfHooks{got: map[string][]string{}, times: map[string]int{}}
 }
 
-// Send implements webhooks.Sender.
-func (b *inboxOfHooks) Send(_ context.Context, r webhooks.Request) (webhooks.Reply, error) {
+// Send implements delivery.Poster.
+func (b *inboxOfHooks) Send(_ context.Context, r delivery.Request) (delivery.Reply, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.refuse {
-		return webhooks.Reply{Status: 503}, nil
+		return delivery.Reply{Status: 503}, nil
 	}
 	if odd := oddTimes(string(r.Body), ""); odd != "" {
-		return webhooks.Reply{}, errors.New("times without three decimals: " + odd)
+		return delivery.Reply{}, errors.New("times without three decimals: " + odd)
 	}
 	id := r.Header["webhook-id"]
 	if b.times[id]++; b.times[id] == 1 {
 		b.got[r.URL] = append(b.got[r.URL], id)
 	}
-	return webhooks.Reply{Status: 200}, nil
+	return delivery.Reply{Status: 200}, nil
 }
 
 func (b *inboxOfHooks) of(url string) []string {

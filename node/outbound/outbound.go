@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"grapevine/node/client"
-	"grapevine/services/webhooks"
+	"grapevine/services/platform/delivery"
 )
 
 const (
@@ -63,11 +63,11 @@ func transport(permitted func(netip.Addr) bool) *http.Transport {
 	}
 }
 
-// Send implements webhooks.Sender.
-func (p *Poster) Send(ctx context.Context, r webhooks.Request) (webhooks.Reply, error) {
+// Send implements delivery.Poster.
+func (p *Poster) Send(ctx context.Context, r delivery.Request) (delivery.Reply, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, r.URL, bytes.NewReader(r.Body))
 	if err != nil {
-		return webhooks.Reply{}, errors.New("the URL is not a valid destination")
+		return delivery.Reply{}, errors.New("the URL is not a valid destination")
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", "Grapevine-Webhooks/1")
@@ -79,11 +79,11 @@ func (p *Poster) Send(ctx context.Context, r webhooks.Request) (webhooks.Reply, 
 	request.Header["Idempotency-Key"] = nil
 	reply, err := p.client.Do(request)
 	if err != nil {
-		return webhooks.Reply{}, told(err)
+		return delivery.Reply{}, told(err)
 	}
 	defer reply.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(reply.Body, maxReply)) // for the connection to be used again
-	return webhooks.Reply{Status: reply.StatusCode, RetryAfter: client.RetryAfter(reply.Header)}, nil
+	return delivery.Reply{Status: reply.StatusCode, RetryAfter: client.RetryAfter(reply.Header)}, nil
 }
 
 // Close closes idle connections. Requests in flight end with their contexts.

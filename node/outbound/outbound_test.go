@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"grapevine/node/outbound"
-	"grapevine/services/webhooks"
+	"grapevine/services/platform/delivery"
 )
 
 // Names that are not in this machine's own list are unknown: no test asks a name server.
@@ -70,7 +70,7 @@ func TestARequestArrivesAsItWasGiven(t *testing.T) {
 		w.Header().Set("Retry-After", "7")
 		w.WriteHeader(503)
 	})
-	reply, err := poster(t, nil).Send(context.Background(), webhooks.Request{URL: server.URL, Header: map[string]string{"webhook-id": "x"}, Body: []byte(`{"a":1}`)})
+	reply, err := poster(t, nil).Send(context.Background(), delivery.Request{URL: server.URL, Header: map[string]string{"webhook-id": "x"}, Body: []byte(`{"a":1}`)})
 	if err != nil || reply.Status != 503 || reply.RetryAfter != 7*time.Second {
 		t.Errorf("got %+v, %v", reply, err)
 	}
@@ -110,7 +110,7 @@ func TestARequestThatMeetsAClosedConnectionIsRepeatedAtOnce(t *testing.T) {
 	}()
 	p := poster(t, nil)
 	for i := range 2 {
-		reply, err := p.Send(t.Context(), webhooks.Request{URL: "http://" + l.Addr().String(), Body: []byte("{}")})
+		reply, err := p.Send(t.Context(), delivery.Request{URL: "http://" + l.Addr().String(), Body: []byte("{}")})
 		if err != nil || reply.Status != http.StatusNoContent {
 			t.Errorf("request %d: %+v, %v", i+1, reply, err)
 		}
@@ -127,7 +127,7 @@ func TestAnAddressIsLookedAtAfterItsNameWasResolved(t *testing.T) {
 	}
 	guarded := poster(t, outbound.Public)
 	for _, host := range []string{"127.0.0.1", "localhost", "[::ffff:127.0.0.1]", "0.0.0.0"} {
-		_, err := guarded.Send(context.Background(), webhooks.Request{URL: "http://" + host + ":" + port})
+		_, err := guarded.Send(context.Background(), delivery.Request{URL: "http://" + host + ":" + port})
 		if err == nil || !strings.Contains(err.Error(), "webhook-allow-private") {
 			t.Errorf("to %s: %v", host, err)
 		}
@@ -144,7 +144,7 @@ func TestARedirectIsAnAnswerAndNotFollowed(t *testing.T) {
 	server := receive(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, target.URL, http.StatusTemporaryRedirect)
 	})
-	reply, err := poster(t, nil).Send(context.Background(), webhooks.Request{URL: server.URL, Body: []byte("{}")})
+	reply, err := poster(t, nil).Send(context.Background(), delivery.Request{URL: server.URL, Body: []byte("{}")})
 	if err != nil || reply.Status != http.StatusTemporaryRedirect || followed.Load() {
 		t.Errorf("got %+v, %v; followed: %t", reply, err, followed.Load())
 	}
@@ -155,7 +155,7 @@ func TestTheProxyOfTheEnvironmentIsNotUsed(t *testing.T) {
 	proxy := receive(t, func(http.ResponseWriter, *http.Request) { proxied.Store(true) })
 	t.Setenv("HTTP_PROXY", proxy.URL)
 	t.Setenv("http_proxy", proxy.URL)
-	_, err := poster(t, nil).Send(context.Background(), webhooks.Request{URL: "http://no.such.name.invalid/"})
+	_, err := poster(t, nil).Send(context.Background(), delivery.Request{URL: "http://no.such.name.invalid/"})
 	if err == nil || proxied.Load() {
 		t.Errorf("%v; by the proxy: %t", err, proxied.Load())
 	}
@@ -172,7 +172,7 @@ func TestABodyWithoutEndIsNotRead(t *testing.T) {
 			}
 		}
 	})
-	reply, err := poster(t, nil).Send(context.Background(), webhooks.Request{URL: server.URL})
+	reply, err := poster(t, nil).Send(context.Background(), delivery.Request{URL: server.URL})
 	if err != nil || reply.Status != 200 {
 		t.Errorf("got %+v, %v", reply, err)
 	}
@@ -186,7 +186,7 @@ func TestAReceiverThatDoesNotAnswerIsGivenUpInTime(t *testing.T) {
 	defer close(end)
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
-	_, err := poster(t, nil).Send(ctx, webhooks.Request{URL: server.URL})
+	_, err := poster(t, nil).Send(ctx, delivery.Request{URL: server.URL})
 	if err == nil || err.Error() != "the request timed out" {
 		t.Errorf("got %v", err)
 	}
@@ -206,7 +206,7 @@ func TestErrorsTellTheOwnerWhatToMendAndNothingOfThisMachine(t *testing.T) {
 		secure.URL:    "the certificate is not valid",
 		"http://%zz/": "the URL is not a valid destination",
 	} {
-		_, err := poster(t, nil).Send(context.Background(), webhooks.Request{URL: url})
+		_, err := poster(t, nil).Send(context.Background(), delivery.Request{URL: url})
 		if err == nil || !strings.HasPrefix(err.Error(), want) || errors.Unwrap(err) != nil && strings.Contains(err.Error(), "127.0.0.1:") {
 			t.Errorf("%s gives %v, want %s", url, err, want)
 		}

@@ -129,6 +129,9 @@ func (b *Broker) queue(user, name string) *queue {
 func (b *Broker) changed(q *queue) {
 	if isOwn(q.name) {
 		b.ownQueues(q.name).note(q, b.cfg.Now())
+		if len(q.low()) > 0 {
+			b.awaited[q] = true // deliveries are leased without take, which would ask for the next rows
+		}
 	}
 	k := schema.Queue(q.user, q.name)
 	if len(q.levels) == 0 && len(q.workers) == 0 && q.leased == 0 && !q.paused && b.queues[k] == q {

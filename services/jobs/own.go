@@ -20,8 +20,6 @@ const (
 	ownLease = 15 * time.Second
 	// ownWorkers is how many jobs of one kind a node does at once.
 	ownWorkers = 2
-	// pushWorkers is the same for push messages, which are many, and mostly wait for other servers.
-	pushWorkers = 16
 )
 
 // Work does a job that the cluster has taken on for an account, and returns its result. It may be
@@ -100,17 +98,13 @@ func (s *Service) Serve(ctx context.Context, b *Broker, works map[string]Work) {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	for name, work := range works {
-		count := ownWorkers
-		if name == social.PushQueue {
-			count = pushWorkers
-		}
-		for range count {
+		for range ownWorkers {
 			workers.Go(func() { worker{s, b, name, work}.run(ctx) })
 		}
 	}
 }
 
-// worker does the jobs in the queues of one name, one after another.
+// worker does the jobs in the queues of one name.
 type worker struct {
 	*Service
 	broker *Broker
@@ -118,18 +112,22 @@ type worker struct {
 	work   Work
 }
 
+// run does one job after another, until ctx ends.
 func (w worker) run(ctx context.Context) {
 	for {
-		who := social.Identity{User: w.broker.await(ctx, w.queue)}
-		if who.Anonymous() {
+		user := w.broker.await(ctx, w.queue)
+		if user == "" {
 			return
 		}
-		// Without a majority the job waits: the other side of a split does it, or has deleted it.
-		if _, err := w.cfg.Rows.Get(schema.Majority(ctx), schema.Queue(who.User, w.queue)); err != nil {
+		if !w.hasMajority(ctx, user) {
 			continue
 		}
-		if err := w.next(store.WithRequest(ctx, &store.Request{}), who); err != nil && ctx.Err() == nil {
-			w.broker.cfg.Logger.Warn("a built-in job failed; will retry", "queue", w.queue, "err", err)
+		request := store.WithRequest(ctx, &store.Request{})
+		reply, err := w.broker.lease(request, w.request(user))
+		if err == nil {
+			_, err = w.do(request, user, reply)
+		}
+		if w.report(ctx, err); err != nil {
 			select {
 			case <-time.After(repeat):
 			case <-ctx.Done():
@@ -138,17 +136,31 @@ func (w worker) run(ctx context.Context) {
 	}
 }
 
-// next leases a job of who, if one is due, and does it.
-func (w worker) next(ctx context.Context, who social.Identity) error {
-	reply, err := w.broker.lease(ctx, leaseRequest{User: who.User, Queue: w.queue, Max: 1, For: ownLease})
-	if err != nil {
-		return err
+// hasMajority reports whether a majority of owners has the user's queue. Without one a job waits:
+// the other side of a split does it, or has deleted it.
+func (w worker) hasMajority(ctx context.Context, user string) bool {
+	_, err := w.cfg.Rows.Get(schema.Majority(ctx), schema.Queue(user, w.queue))
+	return err == nil
+}
+
+func (w worker) request(user string) leaseRequest {
+	return leaseRequest{User: user, Queue: w.queue, Max: 1, For: ownLease}
+}
+
+func (w worker) report(ctx context.Context, err error) {
+	if err != nil && ctx.Err() == nil {
+		w.broker.cfg.Logger.Warn("a built-in job failed; will retry", "queue", w.queue, "err", err)
 	}
+}
+
+// do does the leased job in a reply, if it has one, and ends its lease. Failed is the error of the
+// Work, and err one that the operator should see.
+func (w worker) do(ctx context.Context, user string, reply leaseReply) (failed, err error) {
 	leased, err := w.given(ctx, reply)
 	if err != nil || len(leased) == 0 {
-		return err
+		return nil, err
 	}
-	job := leased[0]
+	who, job := social.Identity{User: user}, leased[0]
 	result, failed := w.attempt(ctx, who, job)
 	switch social.KindOf(failed) {
 	case social.Invalid, social.NotFound, social.Forbidden, social.Conflict, social.TooLarge:
@@ -164,9 +176,9 @@ func (w worker) next(ctx context.Context, who social.Identity) error {
 		}
 	}
 	if social.KindOf(err) == social.NotFound {
-		return nil // the account has deleted it
+		return failed, nil // the account has deleted it
 	}
-	return err
+	return failed, err
 }
 
 // attempt works on a job for as long as its lease can be kept.

@@ -5,32 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"time"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-const (
-	firstBackoff = time.Second
-	lastBackoff  = 6 * time.Hour
-)
-
-// Backoff returns the pause after this many failed attempts: 1 s, tripled after each, at most
-// 6 h, and up to a fifth more or less at random, so that jobs that failed together do not
-// return together.
-func Backoff(attempts int) time.Duration {
-	pause := firstBackoff
-	for i := 1; i < attempts && pause < lastBackoff; i++ {
-		pause *= 3
-	}
-	pause = min(pause, lastBackoff)
-	return pause*4/5 + rand.N(pause*2/5)
-}
+// Backoff returns the pause after this many failed attempts: about 1 s, tripled after each, up to 6 h.
+func Backoff(attempts int) time.Duration { return delivery.Backoff(time.Second, attempts) }
 
 // A lease begins with the number of the attempt, so that this is known wherever it is sent.
 const leaseMark = "."

@@ -1,8 +1,8 @@
 // Package push sends notifications to devices by Web Push (RFC 8030).
 //
 // A token has at most one subscription, which lies in its account's slot. With each notification that
-// a subscription wants, services/fanout adds a job to the account's queue social.PushQueue. Send does
-// these jobs, so a message is sent at least once, by whichever node leads the account's partition.
+// a subscription wants, services/fanout adds a job to the account's queue social.PushQueue. To and Send
+// make these jobs a kind of delivery, so a message is sent at least once, by the partition's leader.
 package push
 
 import (
@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/services/platform/cache"
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -35,9 +35,7 @@ type Config struct {
 	Key func(purpose string) []byte
 	// CheckURL refuses an endpoint to which nothing may be sent.
 	CheckURL func(field, url string) error
-	// Post sends a request once, if its address is permitted, and returns the status of the reply and its
-	// Retry-After, if any. The account is shown the error.
-	Post func(ctx context.Context, url string, header map[string]string, body []byte) (status int, retryAfter time.Duration, err error)
+	Poster   delivery.Poster
 	// Payload returns the content of a message, which is sent as JSON if it Fits.
 	Payload func(Message) any
 	Now     func() time.Time
@@ -48,13 +46,7 @@ type Service struct {
 	cfg    Config
 	vapid  vapid
 	tokens cipher.AEAD // keeps the tokens in subscriptions from those who read a disk or a backup
-	// pauses has the times until which push services asked for no more messages, by the id of the
-	// subscription. One node sends all messages of an account, so they need not be stored.
-	pauses *cache.Cache[time.Time]
 }
-
-// maxPauses bounds the subscriptions whose pauses are remembered.
-const maxPauses = 1 << 14
 
 // New returns a Service.
 func New(cfg Config) (*Service, error) {
@@ -70,8 +62,7 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("set up the encryption of tokens: %w", err)
 	}
-	pauses, err := cache.New(maxPauses, func(string, time.Time) uint32 { return 1 })
-	return &Service{cfg, v, tokens, pauses}, err
+	return &Service{cfg, v, tokens}, nil
 }
 
 // Subscribe replaces the subscription of who's token, which is also given as it was sent.

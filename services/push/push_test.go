@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/push"
@@ -58,16 +59,20 @@ func newWorld(t *testing.T) *world {
 		Key:      func(purpose string) []byte { key := sha256.Sum256([]byte(purpose)); return key[:] },
 		CheckURL: func(string, string) error { return nil },
 		Payload:  func(push.Message) any { return w.payload },
-		Post: func(_ context.Context, _ string, header map[string]string, body []byte) (int, time.Duration, error) {
-			w.sent = append(w.sent, request{header, body})
-			return w.answer.status, w.answer.pause, w.answer.err
-		},
+		Poster:   pushService{w},
 	}))
 	return w
 }
 
 func (w *world) Authenticate(context.Context, string) (social.Identity, error) {
 	return w.who, w.tokenErr
+}
+
+type pushService struct{ *world }
+
+func (p pushService) Send(_ context.Context, r delivery.Request) (delivery.Reply, error) {
+	p.sent = append(p.sent, request{r.Header, r.Body})
+	return delivery.Reply{Status: p.answer.status, RetryAfter: p.answer.pause}, p.answer.err
 }
 
 type inbox struct{ *world }

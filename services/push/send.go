@@ -4,20 +4,18 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strconv"
 	"time"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
 )
 
-const (
-	// messageLife is how long after its notification a message is still worth delivering.
-	messageLife = 48 * time.Hour
-	// sendTime bounds one attempt.
-	sendTime = 10 * time.Second
-)
+// messageLife is how long after its notification a message is still worth delivering.
+const messageLife = 48 * time.Hour
 
 // Message is what a payload is made of.
 type Message struct {
@@ -30,6 +28,23 @@ type Message struct {
 type result struct {
 	Status  int    `json:"status,omitempty"` // of the push service
 	Skipped string `json:"skipped,omitempty"`
+}
+
+// To returns the subscription and the push service of a job in social.PushQueue. Both are empty if
+// the job has nowhere to go, which Send then finds too.
+func (s *Service) To(ctx context.Context, user string, payload []byte) (subscription, origin string, err error) {
+	var order schema.PushOrder
+	_ = json.Unmarshal(payload, &order) // Send reports it
+	rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.Push(user, order.Token)})
+	if err != nil {
+		return "", "", fmt.Errorf("read a push subscription: %w", err)
+	}
+	if sub, err := schema.DecodeDocument[schema.PushRecord](rows[0]); err == nil {
+		if endpoint, err := url.Parse(sub.Endpoint); err == nil {
+			subscription, origin = sub.ID, originOf(endpoint)
+		}
+	}
+	return subscription, origin, nil
 }
 
 // Send does a job in social.PushQueue. It removes the subscription if its token is no longer valid, or if
@@ -115,26 +130,20 @@ func Fits(payload any) bool {
 // post sends a message to the push service, and returns its status unless another attempt may work. A
 // Retry-After holds back all messages of the subscription (RFC 8030, 8.4).
 func (s *Service) post(ctx context.Context, sub social.PushSubscription, m Message) (int, error) {
-	if until, ok := s.pauses.Get(sub.ID); ok && until.After(s.cfg.Now()) {
-		return 0, &social.RetryError{Reason: "the push service asked for a pause", After: until.Sub(s.cfg.Now())}
-	}
 	header, body, err := s.request(sub, m)
 	if err != nil {
 		return 0, fmt.Errorf("make a push message: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, sendTime)
+	ctx, cancel := context.WithTimeout(ctx, delivery.Timeout)
 	defer cancel()
-	status, pause, err := s.cfg.Post(ctx, sub.Endpoint, header, body)
+	reply, err := s.cfg.Poster.Send(ctx, delivery.Request{URL: sub.Endpoint, Header: header, Body: body})
 	if err != nil {
 		return 0, &social.RetryError{Reason: "the push service cannot be reached: " + err.Error()}
 	}
-	if status != 408 && status != 429 && status < 500 {
-		return status, nil
+	if reply.Status != 408 && reply.Status != 429 && reply.Status < 500 {
+		return reply.Status, nil
 	}
-	if pause = min(pause, messageLife); pause > 0 {
-		s.pauses.Put(sub.ID, s.cfg.Now().Add(pause), s.pauses.Drops(sub.ID))
-	}
-	return 0, &social.RetryError{Reason: fmt.Sprintf("the push service answered %d", status), After: pause}
+	return 0, &social.RetryError{Reason: fmt.Sprintf("the push service answered %d", reply.Status), After: min(reply.RetryAfter, messageLife)}
 }
 
 // request returns the header and the encrypted body of a message.
@@ -147,7 +156,9 @@ func (s *Service) request(sub social.PushSubscription, m Message) (header map[st
 	if err != nil {
 		return nil, nil, err
 	}
-	header = map[string]string{"TTL": strconv.Itoa(int(messageLife.Seconds())), "Urgency": "normal", "Content-Type": "application/octet-stream"}
+	header = map[string]string{
+		"TTL": strconv.Itoa(int(messageLife.Seconds())), "Urgency": "normal", "Content-Type": "application/octet-stream", "User-Agent": "Grapevine-Push/1",
+	}
 	if body, err = to.encrypt(payload, sub.Standard, header); err != nil {
 		return nil, nil, err
 	}

@@ -87,25 +87,28 @@ func TestTheAnswerOfThePushServiceDecidesWhatHappensNext(t *testing.T) {
 	}
 }
 
-func TestRetryAfterHoldsBackAllMessagesOfTheSubscription(t *testing.T) {
+func TestRetryAfterIsPassedOnUpToTheLifeOfAMessage(t *testing.T) {
 	w := newWorld(t)
 	w.subscribe(w.subscription())
-	waits := func(want time.Duration) {
-		t.Helper()
+	for asked, want := range map[time.Duration]time.Duration{time.Hour: time.Hour, 1000 * time.Hour: 48 * time.Hour} {
+		w.answer, w.sent = answer{status: 429, pause: asked}, nil
 		err := w.send(0)
 		if retry, ok := errors.AsType[*social.RetryError](err); !ok || retry.After != want || len(w.sent) != 1 {
-			t.Fatalf("%d requests, and %#v; want one, and a pause of %v", len(w.sent), err, want)
+			t.Errorf("%d requests, and %#v; want one, and a pause of %v", len(w.sent), err, want)
 		}
 	}
-	w.answer = answer{status: 429, pause: time.Hour}
-	waits(time.Hour)
-	w.answer, w.now = answer{status: 201}, w.now.Add(59*time.Minute)
-	waits(time.Minute)
-	w.now = w.now.Add(time.Minute)
-	w.delivered()
+}
 
-	w.answer, w.sent = answer{status: 503, pause: 1000 * time.Hour}, nil
-	waits(48 * time.Hour) // by then the message is too old
+func TestAMessageGoesToItsSubscriptionAtTheOriginOfTheEndpoint(t *testing.T) {
+	w := newWorld(t)
+	order := schema.Document(schema.PushOrder{Token: w.who.TokenID})
+	if to, host, err := w.To(t.Context(), w.who.User, order); to != "" || host != "" || err != nil {
+		t.Errorf("without a subscription it goes to %q at %q: %v", to, host, err)
+	}
+	w.subscribe(w.subscription())
+	if to, host, err := w.To(t.Context(), w.who.User, order); to != must(w.Get(t.Context(), w.who)).ID || host != "https://push.example" || err != nil {
+		t.Errorf("it goes to %q at %q: %v", to, host, err)
+	}
 }
 
 func TestAPolicySelectsWhoseNotificationsAreSent(t *testing.T) {

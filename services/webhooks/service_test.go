@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
@@ -217,7 +218,7 @@ func TestWhatIsSentIsSignedAndForADayAfterARotationByTheFormerSecretToo(t *testi
 		h := w.create("https://example.com/", "*")
 		stranger := w.create("https://example.org/", "follow")
 		w.run(w.config(r))
-		send := func() webhooks.Request {
+		send := func() delivery.Request {
 			n := len(r.ids())
 			w.tell(h, "like")
 			rest(time.Second)

@@ -1,6 +1,6 @@
 // Package webhooks sends notifications and channel messages to URLs that accounts have
 // registered. Service implements the API: it registers, changes and tests webhooks, and
-// shows their deliveries. Worker sends the deliveries. services/fanout writes a row for
+// shows their deliveries. Service.Kind sends the deliveries. services/fanout writes a row for
 // each delivery beside the webhook; a field of that row holds its progress. DESIGN.md,
 // beside this file, states the guarantees.
 package webhooks

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"sync"
 	"testing"
 	"time"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
@@ -118,26 +120,31 @@ func (w *world) show(who social.Identity, ids []string) ([]json.RawMessage, erro
 	return all, nil
 }
 
-func (w *world) config(s webhooks.Sender) webhooks.WorkerConfig {
-	return webhooks.WorkerConfig{
-		Log: w.rows, Rows: w.rows, Leads: func(store.Partition) bool { return true },
-		Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
-		Hooks: func(wanted []store.Partition, after string, limit int) ([]store.Entry, error) {
-			entries, _, err := w.rows.ScanIndex(context.Background(), store.IndexRange{Family: schema.FamilyWebhook, After: after, Limit: limit})
-			return entries, err
-		},
-		Content: w, Sender: s, Key: key,
-	}
+// node is the configuration of a dispatcher that sends webhooks.
+type node struct {
+	delivery.Config
+	delivery.Kind
 }
 
-// run runs a worker until stop is called.
-func (w *world) run(cfg webhooks.WorkerConfig) (stop func()) {
+func (w *world) config(p delivery.Poster) node {
+	log := slog.New(slog.DiscardHandler)
+	return node{delivery.Config{
+		Log: w.rows, Rows: w.rows, Leads: func(store.Partition) bool { return true }, Now: time.Now, Logger: log,
+		Partitions: func() int { return servicetest.Partitions }, PartitionOf: servicetest.PartitionOf,
+		Index: func(r store.IndexRange, _ []store.Partition) ([]store.Entry, error) {
+			entries, _, err := w.rows.ScanIndex(context.Background(), r)
+			return entries, err
+		},
+	}, w.service.Kind(p, log, nil)}
+}
+
+// run runs a dispatcher until stop is called.
+func (w *world) run(n node) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
-	worker := webhooks.NewWorker(cfg)
 	go func() {
 		defer close(done)
-		worker.Run(ctx)
+		delivery.New(n.Config, n.Kind).Run(ctx)
 	}()
 	stop = sync.OnceFunc(func() { cancel(); <-done })
 	w.t.Cleanup(stop)

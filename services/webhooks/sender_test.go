@@ -4,28 +4,30 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"grapevine/services/platform/delivery"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/services/webhooks"
 	"grapevine/store"
 )
 
-// receiver is a Sender that stands for the receivers of all hosts.
+// receiver is a delivery.Poster that stands for the receivers of all hosts.
 type receiver struct {
 	mu      sync.Mutex
-	got     []webhooks.Request
+	got     []delivery.Request
 	at      []time.Time
-	answer  func(n int, r webhooks.Request) (webhooks.Reply, error) // to the nth request, from 1
+	answer  func(n int, r delivery.Request) (delivery.Reply, error) // to the nth request, from 1
 	blocked map[string]chan struct{}                                // by URL
 }
 
-func (r *receiver) Send(ctx context.Context, q webhooks.Request) (webhooks.Reply, error) {
+func (r *receiver) Send(ctx context.Context, q delivery.Request) (delivery.Reply, error) {
 	r.mu.Lock()
 	r.got, r.at = append(r.got, q), append(r.at, time.Now())
 	n, answer, block := len(r.got), r.answer, r.blocked[q.URL]
@@ -34,11 +36,11 @@ func (r *receiver) Send(ctx context.Context, q webhooks.Request) (webhooks.Reply
 		select {
 		case <-block:
 		case <-ctx.Done():
-			return webhooks.Reply{}, ctx.Err()
+			return delivery.Reply{}, ctx.Err()
 		}
 	}
 	if answer == nil {
-		return webhooks.Reply{Status: 204}, nil
+		return delivery.Reply{Status: 204}, nil
 	}
 	return answer(n, q)
 }
@@ -53,9 +55,9 @@ func (r *receiver) ids() []string {
 	return ids
 }
 
-func status(codes ...int) func(int, webhooks.Request) (webhooks.Reply, error) {
-	return func(n int, _ webhooks.Request) (webhooks.Reply, error) {
-		return webhooks.Reply{Status: codes[min(n, len(codes))-1]}, nil
+func status(codes ...int) func(int, delivery.Request) (delivery.Reply, error) {
+	return func(n int, _ delivery.Request) (delivery.Reply, error) {
+		return delivery.Reply{Status: codes[min(n, len(codes))-1]}, nil
 	}
 }
 
@@ -113,8 +115,8 @@ func TestAReceiverThatFailsIsTriedAgainUnderTheSameIdLaterAndLater(t *testing.T)
 
 func TestADeliveryIsDeadAfterADayOfFailuresAndCanBeAskedForAgain(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
-		r.answer = func(int, webhooks.Request) (webhooks.Reply, error) {
-			return webhooks.Reply{}, errors.New("the connection was refused")
+		r.answer = func(int, delivery.Request) (delivery.Reply, error) {
+			return delivery.Reply{}, errors.New("the connection was refused")
 		}
 		h := w.create("https://a.example/hook", "*")
 		w.run(w.config(r))
@@ -355,11 +357,11 @@ func TestWithTooLittleRoomInMemoryAllIsSentNevertheless(t *testing.T) {
 
 func TestAReceiverThatAsksForTimeGetsIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
-		r.answer = func(n int, _ webhooks.Request) (webhooks.Reply, error) {
+		r.answer = func(n int, _ delivery.Request) (delivery.Reply, error) {
 			if n == 1 {
-				return webhooks.Reply{Status: 429, RetryAfter: time.Hour}, nil
+				return delivery.Reply{Status: 429, RetryAfter: time.Hour}, nil
 			}
-			return webhooks.Reply{Status: 200}, nil
+			return delivery.Reply{Status: 200}, nil
 		}
 		h := w.create("https://a.example/hook", "*")
 		w.run(w.config(r))
@@ -389,5 +391,43 @@ func TestOnlyTheNewestOfWhatIsFinishedIsKept(t *testing.T) {
 		if got := w.deliveries(h, ""); len(got) != 0 {
 			t.Error(fmt.Sprint(len(got), " are shown after a week"))
 		}
+	})
+}
+
+// The values are written out, so that a change of the encoders cannot hide one of the format.
+func TestDeliveriesStoredByEarlierReleasesAreSentListedAndRetried(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, w *world, r *receiver) {
+		h := w.create("https://a.example/hook", "*")
+		stored := func(progress string) string {
+			id := social.NewID(4711, time.Now())
+			m := store.Mutation{Key: schema.WebhookDelivery(w.who.User, h.ID, id), Op: store.Put, Value: []byte("\x83\x01\x65reply\x61n")}
+			if progress != "" {
+				m.Fields = []store.FieldValue{{ID: schema.FieldProgress, Value: []byte(progress)}}
+			}
+			if _, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{m}}); err != nil {
+				t.Fatal(err)
+			}
+			return id
+		}
+		const now, inAMinute = "\x1b\x00\x00\x00\xdc\x6a\xcf\xac\x00", "\x1b\x00\x00\x00\xdc\x6a\xd0\x96\x60" // of virtual time
+		fresh := stored("")
+		failed := stored("\x88\x01\x00\x03\x19\x01\xf4\x63500" + now + inAMinute + "\x00")
+		dead := stored("\x88\x01\x02\x0c\x19\x01\xf4\x63500" + now + "\x00" + now)
+		sent := func(after time.Duration, want ...string) {
+			t.Helper()
+			if rest(after); !slices.Equal(r.ids(), want) {
+				t.Fatalf("sent are %q, want %q", r.ids(), want)
+			}
+		}
+		w.run(w.config(r))
+		sent(59*time.Second, fresh)
+		sent(time.Second, fresh, failed)
+		if got := w.deliveries(h, social.DeliveryDead); len(got) != 1 || got[0].ID != dead || got[0].Attempts != 12 {
+			t.Errorf("dead are %+v", got)
+		}
+		if _, err := w.service.Redeliver(t.Context(), w.who, h.ID, dead); err != nil {
+			t.Fatal(err)
+		}
+		sent(time.Second, fresh, failed, dead)
 	})
 }

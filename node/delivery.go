@@ -1,0 +1,60 @@
+package node
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"grapevine/node/front/mastodon"
+	"grapevine/node/outbound"
+	"grapevine/services/jobs"
+	"grapevine/services/platform/delivery"
+	"grapevine/services/push"
+	"grapevine/services/social"
+	"grapevine/services/users"
+	"grapevine/services/webhooks"
+	"grapevine/store"
+)
+
+// permitted returns which addresses the node may turn to because users say so.
+func (n *Node) permitted() func(netip.Addr) bool {
+	if n.cfg.WebhookAllowPrivate {
+		return func(netip.Addr) bool { return true }
+	}
+	return outbound.Public
+}
+
+// startDelivery starts to send webhooks, push messages and mail, and returns the services that
+// manage the first two. It needs n.jobs and n.mail.
+func (n *Node) startDelivery(metrics prometheus.Registerer, broker *jobs.Broker, accounts *users.Service, events content) (*webhooks.Service, *push.Service, error) {
+	permitted, poster := n.permitted(), n.deps.Webhooks
+	if poster == nil {
+		overHTTP := outbound.NewPoster(permitted)
+		n.parts.add("outbound connections", overHTTP.Close)
+		poster = overHTTP
+	}
+	hooks := webhooks.New(webhooks.Config{
+		Rows: n.store, Content: events, Key: n.deps.Secret.Key("signatures of webhooks"), Permitted: permitted, Now: n.deps.Now,
+	})
+	pushes, err := push.New(push.Config{
+		Rows: n.store, Users: accounts, Inbox: events.inbox, Key: n.deps.Secret.Key, Payload: mastodon.PushPayload, Poster: poster, Now: n.deps.Now,
+		CheckURL: func(field, url string) error { return webhooks.CheckURL(field, url, permitted) },
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("push: %w", err)
+	}
+	dispatcher := delivery.New(delivery.Config{
+		Log: n.store, Rows: n.store, Index: n.store.ScanIndexHere, Partitions: n.partitions,
+		Leads:       func(p store.Partition) bool { return n.store.Leads(p) && !n.store.Lags(p) },
+		PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) },
+		Now:         n.deps.Now, Logger: n.log, Metrics: metrics,
+	},
+		hooks.Kind(poster, n.log, metrics),
+		// A few push services take most messages, so each may get more at once.
+		n.jobs.Deliveries(broker, jobs.Sender{Name: "push", Queue: social.PushQueue, Limits: delivery.Limits{PerHost: 16}, To: pushes.To, Send: pushes.Send}),
+		n.jobs.Deliveries(broker, jobs.Sender{Name: "mail", Queue: social.MailQueue, Send: n.mail.Work}),
+	)
+	n.parts.add("outbound delivery", n.onceServing(dispatcher.Run))
+	return hooks, pushes, nil
+}
