@@ -58,9 +58,6 @@ func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
 		w.refused(401, "operator")(w.as("mia", 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID}))
 		w.refused(404, "id")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: "new"}))
 		w.refused(422, "one of")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{}))
-		w.outdated.Store(w.nodes[1].id, true)
-		w.refused(503, "upgraded")(w.as(operator, 0).RevokeApplicationKeys(ctx, client.KeyRevocation{ID: made.ID}))
-		w.outdated.Clear()
 		for node, r := range []client.KeyRevocation{{ID: made.ID}, {Application: "old"}, {Key: lost}} {
 			w.done(w.as(operator, node).RevokeApplicationKeys(ctx, r))
 		}

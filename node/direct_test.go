@@ -80,16 +80,17 @@ func TestToIsRefusedWhereItCouldNotBeKept(t *testing.T) {
 		w.rest()
 		w.refused(422, "approval")(ada.Post(ctx, directPost("lottery, @mia", "@bob"))) // a direct post is never held
 
-		w.outdated.Store(w.nodes[0].id, true)
+		w.older.Store(w.nodes[0].id, true)
 		ada = w.as("ada", 2)
-		w.refused(503, "all nodes")(ada.SchedulePost(ctx, directPost("psst, @mia", "@bob"), soon))
-		w.done(ada.SchedulePost(ctx, directPost("psst, @mia"), soon))
-		w.done(ada.Post(ctx, directPost("psst, @mia", "@bob"))) // earlier builds take its readers from the row
+		addressed := client.NewPost{Text: "psst, @mia", Visibility: social.Followers, To: []string{"@bob"}}
+		w.refused(503, "all nodes")(ada.SchedulePost(ctx, addressed, soon))
+		w.done(ada.SchedulePost(ctx, directPost("psst, @mia", "@bob"), soon))
+		w.done(ada.Post(ctx, addressed))
 		w.crash(0)
 		w.rest()
-		w.refused(503, "all nodes")(ada.SchedulePost(ctx, directPost("psst, @mia", "@bob"), soon))
-		w.outdated.Clear()
-		w.done(ada.SchedulePost(ctx, directPost("psst, @mia", "@bob"), soon))
+		w.refused(503, "all nodes")(ada.SchedulePost(ctx, addressed, soon))
+		w.older.Clear()
+		w.done(ada.SchedulePost(ctx, addressed, soon))
 	})
 }
 

@@ -123,7 +123,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err := n.openStore(metrics); err != nil {
 		return err
 	}
-	mixed, rules := n.mixed(), &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now}
+	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now}
 	broker := n.startJobs(metrics)
 	var accounts *users.Service // it sends mail, and makes the messages of resets
 	err := n.startMail(func(ctx context.Context, username, address string) ([]social.MailMessage, error) {
@@ -134,7 +134,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	homes := n.startHomes()
 	accounts, err = users.New(users.Config{
-		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Mixed: mixed, Ended: n.logInEnded,
+		Rows: n.store, Secret: n.deps.Secret, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store, Ended: n.logInEnded,
 		HashCost: n.deps.HashCost, SignUpsPerMinute: n.cfg.SignUpsPerMinute, Policy: rules, Mail: n.mail, CountGuess: n.shareGuesses(homes),
 	})
 	if err != nil {
@@ -146,7 +146,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	texts, err := posts.New(posts.Config{
 		Rows: n.store, Users: accounts, Relations: relations, Policy: rules, PublicURL: n.cfg.PublicURL,
-		Upgrading: n.upgrading, HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store,
+		HasOlderNode: n.hasOlderNode, Now: n.deps.Now, Current: n.store.Current, Subscriptions: n.store,
 	})
 	if err != nil {
 		return fmt.Errorf("posts: %w", err)
@@ -173,21 +173,21 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	n.files = n.startFiles()
 	n.objects = objects.New(objects.Config{
-		Rows: n.store, Users: accounts, Files: n.files, Key: n.deps.Secret.Key("access keys"), Mixed: mixed, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Files: n.files, Key: n.deps.Secret.Key("access keys"), Now: n.deps.Now,
 	})
 	pages, err := n.makePreviews(texts)
 	if err != nil {
 		return fmt.Errorf("previews: %w", err)
 	}
-	inbox := notify.New(notify.Config{Rows: n.store, Posts: texts, Users: accounts, Relations: relations, Screen: rules.Screen, Mixed: mixed, Upgrading: n.upgrading, Now: n.deps.Now})
+	inbox := notify.New(notify.Config{Rows: n.store, Posts: texts, Users: accounts, Relations: relations, Screen: rules.Screen, Now: n.deps.Now})
 	kept := lists.New(lists.Config{Rows: n.store, Users: accounts, Relations: relations, Now: n.deps.Now})
 	uploads := n.makeMedia(rules)
-	screens := &filters.Service{Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now}
+	screens := &filters.Service{Rows: n.store, Now: n.deps.Now}
 	archives := takeout.New(accounts, texts, relations, kept, screens, uploads, n.deps.Now)
 	moderators := &moderation.Service{
-		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Mixed: mixed, Now: n.deps.Now,
+		Rows: n.store, Users: accounts, Posts: texts, Policy: rules, Jobs: n.jobs, Media: uploads, Mail: n.mail, Ended: n.logInEnded, Now: n.deps.Now,
 	}
-	n.parts.add("the recount after an upgrade", n.onceServing(func(ctx context.Context) { moderators.Recount(ctx, n.upgrading) }))
+	n.parts.add("the recount after an upgrade", n.onceServing(moderators.Recount))
 	later := n.startOwnJobs(broker, texts, archives, moderators)
 	hooks, pushes, err := n.startDelivery(metrics, broker, accounts, content{inbox, texts})
 	if err != nil {
@@ -233,11 +233,11 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 		Trends:        trending,
 		Takeout:       archives,
 		Insights:      figures,
-		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Upgrading: n.upgrading, Now: n.deps.Now}),
+		Bulk:          bulk.New(bulk.Config{Rows: n.store, Users: accounts, Posts: texts, PartitionOf: func(slot store.Slot) store.Partition { return n.store.Ring().PartitionOf(slot) }, Now: n.deps.Now}),
 		Cluster:       n.operator, Inspector: n.operator, Backups: n.backups(),
-		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Upgrading: n.upgrading, Now: n.deps.Now},
-		SealKey:      n.deps.Secret.Key("cursors and event ids"), Mixed: mixed,
-		Log: n.log, Metrics: metrics, Process: n.deps.Process,
+		Applications: &changes.Applications{Keys: changes.NewKeys(n.deps.Secret.Key(changes.KeyPurpose)), Rows: n.store, Now: n.deps.Now},
+		SealKey:      n.deps.Secret.Key("cursors and event ids"),
+		Log:          n.log, Metrics: metrics, Process: n.deps.Process,
 		Gateway: gw, Encoder: encoder, Apps: grants,
 	}
 	if err := n.followLogIns(); err != nil {

@@ -35,8 +35,8 @@ type simulation struct {
 	hooks  *inboxOfHooks
 	mail   mailbox
 	depot  func(node int) archive.Depot // of scheduled backups; nil for none
-	// outdated has the ids of the nodes that pass for an earlier release.
-	outdated sync.Map
+	// older has the ids of the nodes that pass for the previous release.
+	older sync.Map
 	// configure, if set, adjusts the nodes that start from then on.
 	configure func(*config.Config, *node.Deps)
 }
@@ -51,10 +51,10 @@ type simulated struct {
 	ahead  atomic.Int64 // of its clock, in nanoseconds
 }
 
-// releases adds to the members of a simulation which of them are outdated.
+// releases adds to the members of a simulation which of them run the previous release.
 type releases struct {
 	members
-	outdated *sync.Map
+	older *sync.Map
 }
 
 type members = p2p.Members // the interface has a method of its own name
@@ -62,8 +62,7 @@ type members = p2p.Members // the interface has a method of its own name
 func (r releases) Members() []p2p.Member {
 	all := r.members.Members()
 	for i, m := range all {
-		_, all[i].Outdated = r.outdated.Load(m.ID)
-		all[i].Older = all[i].Outdated
+		_, all[i].Older = r.older.Load(m.ID)
 	}
 	return all
 }
@@ -134,7 +133,7 @@ func (s *simulation) start(i int) {
 	}
 	net := s.net.Join(n.id, p2p.Addrs{HTTP: string(n.id) + ":7400"})
 	deps := node.Deps{
-		Engine: n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.outdated},
+		Engine: n.db, Blocks: n.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: releases{net.Members(), &s.older},
 		Secret:   config.Secret{1},
 		Now:      func() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) },
 		HashCost: users.Cost{Memory: 8, Time: 1, Threads: 1}, PushLimit: 2, Webhooks: s.hooks, Web: library{},

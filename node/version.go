@@ -3,8 +3,6 @@ package node
 import (
 	"runtime/debug"
 	"slices"
-	"sync"
-	"time"
 
 	"grapevine/node/client"
 	"grapevine/p2p"
@@ -33,35 +31,13 @@ func Version() string {
 	return v
 }
 
-// mixed returns a function that reports whether a node of the first release is alive. It
-// looks once a second.
-func (n *Node) mixed() func() bool {
-	var mu sync.Mutex
-	var looked time.Time
-	var found bool
-	return func() bool {
-		mu.Lock()
-		defer mu.Unlock()
-		if time.Since(looked) > time.Second {
-			looked = time.Now()
-			found = slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool { return m.Alive && m.Earlier })
-		}
-		return found
-	}
-}
-
-// upgrading reports whether the cluster has a node of the first or second release.
-func (n *Node) upgrading() bool { return n.hasMember(func(m p2p.Member) bool { return m.Outdated }) }
-
-// hasOlderNode reports whether the cluster has a node of any release before this one.
-func (n *Node) hasOlderNode() bool { return n.hasMember(func(m p2p.Member) bool { return m.Older }) }
-
-// hasMember reports whether a matching node is alive, or is down and may return with its partitions.
-func (n *Node) hasMember(matches func(p2p.Member) bool) bool {
+// hasOlderNode reports whether a node of the previous release is alive, or is down and may return
+// with its partitions.
+func (n *Node) hasOlderNode() bool {
 	return slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool {
 		owners := n.store.Ring()
-		if !matches(m) || m.Alive || owners == nil {
-			return matches(m)
+		if !m.Older || m.Alive || owners == nil {
+			return m.Older
 		}
 		entry, listed := owners.View().Member(m.ID)
 		return listed && entry.State != ring.Gone

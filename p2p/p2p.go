@@ -107,12 +107,7 @@ type Member struct {
 	Addrs Addrs
 	Alive bool
 	Edge  bool // it says that it keeps no data
-	// Earlier means that the node runs a build of the first release, which announces no
-	// name.
-	Earlier bool
-	// Outdated means that the node runs a build of the first or second release.
-	Outdated bool
-	// Older means that the node runs a build of any release before this one.
+	// Older means that the node runs the previous release.
 	Older bool
 }
 

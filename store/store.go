@@ -27,8 +27,7 @@ type Partition uint16
 // services/platform/schema.
 type Family uint8
 
-// MaxSort bounds the bytes of a key's Sort. Nodes of the first release read no more than 512, so
-// nothing longer may be written while there are any.
+// MaxSort bounds the bytes of a key's Sort.
 const MaxSort = 1152
 
 // Key addresses a row. Rows of one slot and family are ordered by Sort.

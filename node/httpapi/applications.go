@@ -38,10 +38,9 @@ func (a *api) applicationRoutes() {
 	})
 	register(a, operator, huma.Operation{
 		OperationID: "revoke-application-keys", Method: http.MethodPost, Path: path + "/revoke", Tags: tags,
-		Summary: "Revoke a key, or all keys of an application, on all nodes",
-		Description: "Streams that use a revoked key receive no more data and close within a second. The response lists the known keys that were revoked. " +
-			"Returns 503 while any node runs an earlier release, which would still accept them.",
-		Errors: []int{http.StatusNotFound, http.StatusInsufficientStorage},
+		Summary:     "Revoke a key, or all keys of an application, on all nodes",
+		Description: "Streams that use a revoked key receive no more data and close within a second. The response lists the known keys that were revoked.",
+		Errors:      []int{http.StatusNotFound, http.StatusInsufficientStorage},
 	}, func(ctx context.Context, in *struct{ Body social.KeyRevocation }) (*pageReply[social.ApplicationKey], error) {
 		return whole(a.Applications.Revoke(ctx, in.Body))
 	})

@@ -69,8 +69,11 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 			a, err := c.Account(ctx, client.Me)
 			return got(err, a.ID == aliceID && w.refs[0] == aliceID)
 		},
-		"User":  func() error { u, err := c.User(ctx, "@alice"); return got(err, u == alice) },
-		"Users": func() error { p, err := c.Users(ctx, cut); return got(err, len(p.Items) == 1 && p.Next == "more") },
+		"User": func() error { u, err := c.User(ctx, "@alice"); return got(err, u == alice) },
+		"Users": func() error {
+			p, err := c.Users(ctx, cut)
+			return got(err, len(p.Items) == 1 && p.Next == cursorOf("/v1/users", "", "more"))
+		},
 		"UsersByID": func() error {
 			users, err := c.UsersByID(ctx, aliceID, postID)
 			return got(err, len(users) == 1 && slices.Equal(w.refs, []string{aliceID, postID}))
@@ -271,7 +274,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"Reposts":    func() error { p, err := c.Reposts(ctx, postID, cut); return got(err, p.Items[0] == alice) },
 		"Thread": func() error {
 			p, err := c.Thread(ctx, postID, cut)
-			return got(err, len(p.Ancestors) == 2 && p.Post.ID == postID && p.Next == "n.1")
+			return got(err, len(p.Ancestors) == 2 && p.Post.ID == postID && p.Next == cursorOf("/v1/posts/{id}/thread", postID, "n.1"))
 		},
 		"PostHistory": func() error {
 			p, err := c.PostHistory(ctx, postID, cut)
@@ -335,7 +338,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		},
 		"Home": func() error {
 			p, err := c.Home(ctx, cut)
-			return got(err, len(p.Items) == 2 && p.Next == `n"1` && p.Prev == `p"1`)
+			return got(err, len(p.Items) == 2 && p.Next == cursorOf("/v1/timelines/home", "", `n"1`) && p.Prev == cursorOf("/v1/timelines/home", "", `p"1`))
 		},
 		"Public": func() error {
 			p, err := c.Public(ctx, cut)

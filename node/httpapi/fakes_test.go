@@ -363,16 +363,13 @@ func limitPosts(perMinute int) func(*Config) {
 	return func(c *Config) { c.Publishing.(*publishing.Service).Limit = publishing.NewLimit(perMinute) }
 }
 
-// unsealed lets most tests see cursors and event ids as the fakes make them.
-func unsealed() bool { return true }
-
 func newAPI(t testing.TB, change func(*Config), changeGateway ...func(*gateway.Config)) (*api, *world) {
 	t.Helper()
 	w := &world{ready: true}
 	c := Config{
 		Users: fakeUsers{w}, Graph: fakeGraph{w}, Posts: fakePosts{w}, Previews: fakePreviews{w}, Media: fakeMedia{w}, Timelines: fakeTimelines{w}, Live: fakeLive{w}, Changes: fakeChanges{w}, Applications: fakeApplications{w}, Lists: fakeLists{w}, Notifications: fakeNotifications{w}, Webhooks: fakeWebhooks{w}, Jobs: fakeJobs{w}, Background: fakeBackground{w}, AccessKeys: fakeAccessKeys{w}, Takeout: fakeTakeout{w}, Bulk: fakeBulk{w}, Insights: fakeInsights{w}, Search: fakeSearch{w}, Trends: fakeTrends{w},
 		Conversations: fakeConversations{w}, Filters: fakeFilters{w}, Moderation: fakeModeration{w}, Security: fakeSecurity{w}, Channels: fakeChannels{w},
-		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, Mixed: unsealed, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
+		Cluster: fakeCluster{w}, Backups: fakeBackups{w}, Inspector: fakeInspector{w}, SealKey: []byte(sealKey), Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(),
 	}
 	c.Publishing = &publishing.Service{Posts: fakePosts{w}, Scheduler: fakeBackground{w}, Moderation: fakeModeration{w}, Channels: fakeNotifications{w}, Media: fakeMedia{w}}
 	if change != nil {

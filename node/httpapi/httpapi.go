@@ -63,10 +63,6 @@ type Config struct {
 	// SealKey is the key, the same on all nodes, from which that of cursors and event ids is
 	// derived. Nil means a random one.
 	SealKey []byte
-	// Mixed reports whether some node runs a build that takes only cursors and event ids
-	// that are not sealed. While it does, this node does not seal them either. Nil means
-	// never.
-	Mixed func() bool
 	// Log receives errors; nil means slog.Default(). Tokens, passwords and texts of users
 	// are never logged.
 	Log *slog.Logger
@@ -97,7 +93,7 @@ func New(c Config) (http.Handler, error) {
 	c.Log, c.Metrics = cmp.Or(c.Log, slog.Default()), cmp.Or(c.Metrics, prometheus.NewRegistry())
 	a := &api{Config: c, mux: http.NewServeMux()}
 	var err error
-	if a.seals, err = newSeals(a.SealKey, a.Mixed); err != nil {
+	if a.seals, err = newSeals(a.SealKey); err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
 	exactNames()

@@ -215,8 +215,7 @@ func (a *api) queueRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "pause-queue", Method: http.MethodPost, Path: queuesPath + "{queue}/pause", Tags: tags,
 		Summary: "Pause one of your queues", DefaultStatus: http.StatusNoContent,
-		Description: "Workers get no new jobs until the queue is resumed, but can finish the ones they have. Jobs can still be added, and schedules keep " +
-			"running. Returns 503 while any node runs an earlier release.",
+		Description: "Workers get no new jobs until the queue is resumed, but can finish the ones they have. Jobs can still be added, and schedules keep running.",
 	}, func(ctx context.Context, in *QueueInput) (*struct{}, error) {
 		return nil, a.Jobs.Pause(ctx, viewer(ctx), in.Queue)
 	})

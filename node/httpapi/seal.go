@@ -17,34 +17,28 @@ import (
 // seals encrypts the places in lists and streams that clients keep and send back: cursors
 // and the ids of events. They may name things, or count writes, that the client must not
 // learn of. Every node opens what another has sealed.
-type seals struct {
-	cipher *subtle.AESSIV
-	mixed  func() bool
-}
+type seals struct{ cipher *subtle.AESSIV }
 
 // sealed begins a sealed text. No text of a build that did not seal begins like this.
 const sealed = "1."
 
-func newSeals(key []byte, mixed func() bool) (seals, error) {
+func newSeals(key []byte) (seals, error) {
 	if key == nil {
 		key = make([]byte, sha256.Size)
 		rand.Read(key)
-	}
-	if mixed == nil {
-		mixed = func() bool { return false }
 	}
 	long, err := hkdf.Expand(sha256.New, key, "AES-SIV", subtle.AESSIVKeySize)
 	if err != nil {
 		return seals{}, fmt.Errorf("derive the cursor key: %w", err)
 	}
 	cipher, err := subtle.NewAESSIV(long)
-	return seals{cipher, mixed}, err
+	return seals{cipher}, err
 }
 
 // seal returns a text that open accepts for the same use. Equal texts are sealed alike, so
 // that a client sees when a cursor repeats.
 func (s seals) seal(text, use string) string {
-	if text == "" || s.mixed() {
+	if text == "" {
 		return text
 	}
 	b, err := s.cipher.EncryptDeterministically([]byte(text), []byte(use))

@@ -35,13 +35,27 @@ func pathOf(op documented) string {
 	return strings.Join(parts, "/") + "?q=x"
 }
 
+// sealKey is the SealKey of every API in these tests.
+const sealKey = "the key that all nodes have"
+
+// sealedFor returns a cursor or event ID of a fake as a client receives it.
+func sealedFor(use, text string) string {
+	s, err := newSeals([]byte(sealKey))
+	if err != nil {
+		panic(err)
+	}
+	return s.seal(text, use)
+}
+
+// cursorOf is sealedFor for the cursor of a route, whose {id} is id.
+func cursorOf(route, id, text string) string { return sealedFor("page\x00"+route+"\x00"+id, text) }
+
 type cursors struct{ Next, Prev string }
 
 func TestTheCursorOfEveryListTellsNothingAndIsGoodForThatListAlone(t *testing.T) {
 	t.Parallel()
-	seal := func(c *Config) { c.SealKey, c.Mixed = []byte("the key that all nodes have"), nil }
-	a, _ := newAPI(t, seal)
-	other, w := newAPI(t, seal)
+	a, _ := newAPI(t, nil)
+	other, w := newAPI(t, nil)
 	lists := paged(a)
 	if len(lists) < 25 {
 		t.Fatalf("only %d operations take a cursor", len(lists))
@@ -97,7 +111,7 @@ func TestTheCursorOfEveryListTellsNothingAndIsGoodForThatListAlone(t *testing.T)
 
 func TestTheCursorOfAThreadIsGoodForNoOther(t *testing.T) {
 	t.Parallel()
-	a, _ := newAPI(t, func(c *Config) { c.Mixed = nil })
+	a, _ := newAPI(t, nil)
 	var page cursors
 	if err := json.Unmarshal(send(a, "GET", "/v1/posts/"+postID+"/thread", "").Body.Bytes(), &page); err != nil {
 		t.Fatal(err)
@@ -111,7 +125,7 @@ func TestTheCursorOfAThreadIsGoodForNoOther(t *testing.T) {
 
 func TestAClientMayLogInBetweenTwoPages(t *testing.T) {
 	t.Parallel()
-	a, w := newAPI(t, func(c *Config) { c.Mixed = nil })
+	a, w := newAPI(t, nil)
 	var page cursors
 	if err := json.Unmarshal(send(a, "GET", "/v1/users/@alice/posts", "").Body.Bytes(), &page); err != nil {
 		t.Fatal(err)
@@ -124,9 +138,8 @@ func TestAClientMayLogInBetweenTwoPages(t *testing.T) {
 
 func TestTheIdOfAnEventTellsNothingAndResumesAStreamOnAnyNode(t *testing.T) {
 	t.Parallel()
-	seal := func(c *Config) { c.SealKey, c.Mixed = []byte("the key that all nodes have"), nil }
-	one, _ := newAPI(t, seal)
-	two, _ := newAPI(t, seal)
+	one, _ := newAPI(t, nil)
+	two, _ := newAPI(t, nil)
 	first := func(node *api, after string) (id string) {
 		rec := send(node, "GET", "/v1/stream?channels=public", "", client.HeaderLastEventID, after)
 		line, _, _ := strings.Cut(rec.Body.String(), "\n")
@@ -146,26 +159,9 @@ func TestTheIdOfAnEventTellsNothingAndResumesAStreamOnAnyNode(t *testing.T) {
 	}
 }
 
-func TestNothingIsSealedWhileANodeOfAnEarlierBuildMayGetIt(t *testing.T) {
-	t.Parallel()
-	a, w := newAPI(t, func(c *Config) { c.Mixed = func() bool { return true } })
-	var page cursors
-	if err := json.Unmarshal(send(a, "GET", "/v1/users", "").Body.Bytes(), &page); err != nil || page.Next != "more" {
-		t.Errorf("next is %q, %v", page.Next, err)
-	}
-	sealing, _ := newAPI(t, func(c *Config) { c.Mixed = nil })
-	a.seals.cipher = sealing.seals.cipher
-	if err := json.Unmarshal(send(sealing, "GET", "/v1/users", "").Body.Bytes(), &page); err != nil {
-		t.Fatal(err)
-	}
-	if rec := send(a, "GET", "/v1/users?cursor="+page.Next, ""); rec.Code != 200 || w.cut.Cursor != "more" {
-		t.Errorf("what was sealed before gives %d, and %q", rec.Code, w.cut.Cursor)
-	}
-}
-
 func TestATextIsSealedAlikeAgainAndOnlyForItsUse(t *testing.T) {
 	t.Parallel()
-	s, err := newSeals(nil, nil)
+	s, err := newSeals(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

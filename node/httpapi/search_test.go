@@ -48,7 +48,7 @@ func TestASearchTakesItsFiltersFromTheURLAndGivesAPageByType(t *testing.T) {
 	if err := json.Unmarshal(rec.Body.Bytes(), &posts); err != nil || rec.Code != http.StatusOK {
 		t.Fatalf("status %d, %v: %s", rec.Code, err, rec.Body)
 	}
-	if len(posts.Items) != 1 || posts.Items[0].Post.ID != postID || posts.Items[0].Highlight != "<mark>hello</mark> &lt;b&gt;" || posts.Next != "more" || posts.Shards != shards {
+	if len(posts.Items) != 1 || posts.Items[0].Post.ID != postID || posts.Items[0].Highlight != "<mark>hello</mark> &lt;b&gt;" || posts.Next != cursorOf("/v1/search", "", "more") || posts.Shards != shards {
 		t.Errorf("posts %+v", posts)
 	}
 	want := social.Search{Query: `"a b" -c`, Type: social.SearchPosts, Order: social.NewestFirst, Author: "@ada", Tag: "x", Language: "en", Since: since}

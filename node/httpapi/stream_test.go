@@ -71,9 +71,9 @@ func (s *fakeStream) Close() {}
 
 // want has the events that a client reads from a fake stream of these channels.
 var want = []client.StreamEvent{
-	{ID: "AQ7", Event: "open"},
+	{ID: sealedFor(eventOf, "AQ7"), Event: "open"},
 	{Event: "post", Channel: "public"},
-	{ID: "Ag", Event: "message", Channel: "channel:news"},
+	{ID: sealedFor(eventOf, "Ag"), Event: "message", Channel: "channel:news"},
 	{Event: "closed"},
 }
 
@@ -268,7 +268,7 @@ func TestStreamsTakeNoPlaceOfRequestsAndOutlastTheirTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer resp.Body.Close()
-		if line, err := bufio.NewReader(resp.Body).ReadString('\n'); err != nil || line != "id: AQ\n" {
+		if line, err := bufio.NewReader(resp.Body).ReadString('\n'); err != nil || line != "id: "+sealedFor(eventOf, "AQ")+"\n" {
 			t.Fatalf("%q, %v", line, err)
 		}
 	}

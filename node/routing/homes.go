@@ -60,7 +60,7 @@ type homeView struct {
 }
 
 type homePeer struct {
-	usable  bool      // it is alive, and its build takes forwarded requests
+	usable  bool      // it is alive
 	changed time.Time // when usable last changed
 	*contact
 }
@@ -111,8 +111,8 @@ func (h *Homes) update() *homeView {
 		if !known {
 			p.contact = new(contact)
 		}
-		if usable := m.Alive && !m.Outdated; usable != p.usable {
-			p.usable, p.changed = usable, now
+		if m.Alive != p.usable {
+			p.usable, p.changed = m.Alive, now
 		}
 		v.peers[m.ID] = p
 	}

@@ -26,7 +26,7 @@ type members = p2p.Members // the interface has a method of its own name
 
 func (r roster) Members() []p2p.Member { return r.list }
 
-func TestAccountsSpreadOverUpToDateOwnersAndUnsettleOnlyWhenTheseChange(t *testing.T) {
+func TestAccountsSpreadOverLivingOwnersAndUnsettleOnlyWhenTheseChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(simnet.Options{})
 		defer net.Close()
@@ -34,7 +34,7 @@ func TestAccountsSpreadOverUpToDateOwnersAndUnsettleOnlyWhenTheseChange(t *testi
 		var all roster
 		for i := range 7 {
 			id := p2p.NodeID(fmt.Sprint("n", i))
-			all.list = append(all.list, p2p.Member{ID: id, Alive: true, Outdated: i == 5})
+			all.list = append(all.list, p2p.Member{ID: id, Alive: i != 5})
 			view.Set(ring.Member{Node: id, Replica: causal.Replica(i + 1), State: ring.Active, Weight: 100, Epoch: 1})
 		}
 		before := ring.New(view)

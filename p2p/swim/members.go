@@ -205,7 +205,7 @@ func (s *Swim) learn(n *memberlist.Node) {
 		old.accused = false // the same process has refuted it
 		return
 	}
-	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: true, Edge: d.edge, Earlier: nameless(n.Meta, d), Outdated: d.release == 0, Older: d.release < release}
+	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: true, Edge: d.edge, Older: d.release < release}
 	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta)}
 	s.names[addrs.Gossip] = id
 	s.log.Info("member is alive", "peer", id, "addrs", addrs)

@@ -107,13 +107,6 @@ func parseBody(b []byte) (d description, err error) {
 	return d, nil
 }
 
-// nameless reports whether a description ends after the addresses, as that of a build does
-// which knows no names.
-func nameless(meta []byte, d description) bool {
-	a := d.addrs
-	return len(meta) == 1+8+1+len(a.P2P)+1+len(a.Gossip)+1+len(a.HTTP)+ed25519.SignatureSize
-}
-
 // signed returns the bytes that a signature covers. Neither label nor name contains a
 // zero byte, so the encoding is unambiguous.
 func signed(label string, id p2p.NodeID, body []byte) []byte {

@@ -98,40 +98,9 @@ func TestADescriptionWithoutAUsableNameIsTakenAllTheSame(t *testing.T) {
 	} {
 		b := append(slices.Clone(released), tail...)
 		got, err := verifyMeta(append(b, ed25519.Sign(key, signed(label, self, b))...), label, self)
-		if want := (description{addrs: addrs, boot: 7}); err != nil || got != want || nameless(append(b, make([]byte, ed25519.SignatureSize)...), got) != (tail == "") {
+		if want := (description{addrs: addrs, boot: 7}); err != nil || got != want {
 			t.Errorf("%s: got %+v, %v", what, got, err)
 		}
-	}
-}
-
-func TestAMemberThatAnnouncesNoReleaseIsOutdated(t *testing.T) {
-	t.Parallel()
-	s := start(t, nil)
-	for cut, outdated := range []bool{false, true, true} { // the second release ends after the name or the edge byte
-		key, id := identity(t)
-		meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", true, release})
-		if err != nil {
-			t.Fatal(err)
-		}
-		meta = meta[:len(meta)-ed25519.SignatureSize-cut]
-		s.learn(&memberlist.Node{Name: string(id), Meta: append(meta, ed25519.Sign(key, signed(s.label, id, meta))...)})
-		if m, known := s.Member(id); !known || m.Outdated != outdated || m.Older != outdated || m.Earlier {
-			t.Errorf("without the last %d bytes: %+v", cut, m)
-		}
-	}
-}
-
-func TestAMemberOfThePreviousReleaseIsOlderButNotOutdated(t *testing.T) {
-	t.Parallel()
-	s := start(t, nil)
-	key, id := identity(t)
-	meta, err := signMeta(key, s.label, id, description{addrs, 7, "web-1", false, 3})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.learn(&memberlist.Node{Name: string(id), Meta: meta})
-	if m, _ := s.Member(id); !m.Older || m.Outdated {
-		t.Errorf("%+v", m)
 	}
 }
 

@@ -46,9 +46,7 @@ type Config struct {
 	Users       *users.Service
 	Posts       *posts.Service
 	PartitionOf func(store.Slot) store.Partition
-	// Upgrading reports whether some node runs a build that cannot check bcrypt hashes.
-	Upgrading func() bool
-	Now       func() time.Time
+	Now         func() time.Time
 }
 
 // Service takes files. It is safe for concurrent use.

@@ -44,7 +44,7 @@ func newWorld(t *testing.T) *world {
 	w.must(err)
 	w.posts, err = posts.New(posts.Config{Rows: w.rows, Users: w.users})
 	w.must(err)
-	w.Service = bulk.New(bulk.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Upgrading: func() bool { return false }, Now: time.Now})
+	w.Service = bulk.New(bulk.Config{Rows: w.rows, Users: w.users, Posts: w.posts, PartitionOf: servicetest.PartitionOf, Now: time.Now})
 	return w
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -77,7 +76,7 @@ func (t *taking) newcomer(l *line) *newcomer {
 	}, t.Now())
 	if l.refused = err; err == nil {
 		var address []store.Mutation
-		ms[len(ms)-1].Fields, address, l.refused = t.credentials(l, crdt.Row{})
+		ms[len(ms)-1].Fields, address, l.refused = users.ImportedCredentials(l.id, crdt.Row{}, l.user.PasswordHash, l.user.Email)
 		ms = append(ms, address...)
 	}
 	remember := store.Mutation{Key: schema.Imported(t.source, ofUser, u.ID), Op: store.Put, Value: schema.EncodeImported(l.id, true)}
@@ -161,18 +160,10 @@ func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) 
 	if err != nil {
 		return fmt.Errorf("read credential of %s: %w", l.id, err)
 	}
-	fields, ms, refused := t.credentials(l, row)
+	fields, ms, refused := users.ImportedCredentials(l.id, row, l.user.PasswordHash, l.user.Email)
 	if l.refused = refused; len(fields) == 0 {
 		return nil
 	}
 	ms = append(ms, store.Mutation{Key: schema.Credential(l.id), Op: store.Update, Fields: fields})
 	return t.write(ctx, []*act{{line: l, mutations: ms}})
-}
-
-// credentials is users.ImportedCredentials for a line.
-func (t *taking) credentials(l *line, credential crdt.Row) ([]store.FieldValue, []store.Mutation, error) {
-	if strings.HasPrefix(l.user.PasswordHash, "$2") && t.Upgrading() {
-		return nil, nil, social.InvalidField("password_hash", "can be a bcrypt hash only after all nodes are upgraded; send the line again then")
-	}
-	return users.ImportedCredentials(l.id, credential, l.user.PasswordHash, l.user.Email)
 }

@@ -23,9 +23,7 @@ const maxKeys = 1000
 type Applications struct {
 	Keys Keys
 	Rows store.Rows
-	// Upgrading reports whether some node runs a build that would take a revoked key.
-	Upgrading func() bool
-	Now       func() time.Time
+	Now  func() time.Time
 }
 
 var (
@@ -170,9 +168,6 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 	revoked, ms, err := a.named(ctx, r)
 	if err != nil {
 		return nil, err
-	}
-	if a.Upgrading() {
-		return nil, social.ErrUpgrading
 	}
 	for i := range revoked {
 		revoked[i].Revoked = true

@@ -50,7 +50,7 @@ const (
 )
 
 // Encode returns the text of a key. Until is kept to the second, and Issued to the millisecond. That
-// follows the name, behind a zero byte, so earlier releases take the key too.
+// follows the name, behind a zero byte.
 func (ks Keys) Encode(k Key) (string, error) {
 	if k.Application == "" || len(k.Application) > maxApplication || !utf8.ValidString(k.Application) || strings.Contains(k.Application, "\x00") {
 		return "", errors.New("an application name must be 1 to 64 bytes long")

@@ -2,8 +2,7 @@
 // applies them.
 //
 // A filter's rule and each of its keywords and posts are separate rows in the account's slot. An
-// account's muted words are the whole-word keywords of one filter. They stay in the account's row,
-// where nodes of earlier releases read them.
+// account's muted words are the whole-word keywords of one filter. They are stored in the account's row.
 package filters
 
 import (
@@ -21,9 +20,7 @@ import (
 // Service implements filters. It is safe for concurrent use.
 type Service struct {
 	Rows store.Rows
-	// Upgrading reports whether the cluster has a node that ignores filters. Nil means never.
-	Upgrading func() bool
-	Now       func() time.Time
+	Now  func() time.Time
 }
 
 // List returns all filters of who, oldest first, including expired ones.

@@ -88,7 +88,7 @@ func TestOverlappingChangesBothCountAndADeletionWins(t *testing.T) {
 	}
 }
 
-func TestFiltersAreLimitedRepeatableAndWaitForAnUpgrade(t *testing.T) {
+func TestFiltersAreLimitedAndRepeatable(t *testing.T) {
 	t.Parallel()
 	w, ctx := newWorld(t), t.Context()
 	n := social.NewContentFilter{Title: "many", Contexts: social.FilterContexts(), Key: "once"}
@@ -101,9 +101,5 @@ func TestFiltersAreLimitedRepeatableAndWaitForAnUpgrade(t *testing.T) {
 	n.Key, n.Keywords = "", n.Keywords[:1]
 	if _, err := w.Create(ctx, w.ann, n); social.KindOf(err) != social.Conflict {
 		t.Errorf("one keyword too many: %v", err)
-	}
-	w.Upgrading = func() bool { return true }
-	if _, err := w.Create(ctx, w.bob, n); social.KindOf(err) != social.Unavailable {
-		t.Errorf("during an upgrade: %v", err)
 	}
 }

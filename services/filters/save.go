@@ -25,9 +25,6 @@ func (s *Service) save(ctx context.Context, who social.Identity, stored schema.F
 	if err := fits(stored, old, f); err != nil {
 		return f, err
 	}
-	if s.Upgrading != nil && s.Upgrading() {
-		return f, social.ErrUpgrading
-	}
 	s.identify(old, &f)
 	w := store.Write{Serial: true, Mutations: changes(who.User, stored, old, f)}
 	if words := mutedWords(f); !slices.Equal(words, mutedWords(old)) {

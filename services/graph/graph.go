@@ -170,7 +170,7 @@ func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, f
 		return err
 	}
 	ms := []store.Mutation{{Key: schema.Following(who.User, other), Op: store.Remove}}
-	// Owners of an earlier build know no requests, so these are named only where there can be one.
+	// Only an account that was ever locked can have a request.
 	if rows, err := s.between(ctx, schema.User(other)); err == nil {
 		if _, everLocked := rows[0].Field(schema.FieldLocked); everLocked {
 			ms = append(ms, store.Mutation{Key: schema.Applied(who.User, other), Op: store.Remove})

@@ -28,7 +28,7 @@ type figures struct {
 	Open      openCounts     `cbor:"5,keyasint"`
 }
 
-// openCounts are the figures that anyone may know. Earlier releases send none.
+// openCounts are the figures that anyone may know.
 type openCounts struct {
 	Users    int               `cbor:"1,keyasint,omitempty"` // that are not hidden
 	Posts    int               `cbor:"2,keyasint,omitempty"` // public and unlisted, of all time

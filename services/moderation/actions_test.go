@@ -93,11 +93,8 @@ func TestAnActionItsLogEntryAndItsNoticeAreWrittenTogetherOrNotAtAll(t *testing.
 			w.t.Errorf("without a store: %v", err)
 		}
 		w.rows.Fail(nil)
-		w.mixed = true
-		w.fails(social.Unavailable)(w.act(w.mia, silence))
 		written("2 0")
 
-		w.mixed = false
 		first := sure(w.act(w.mia, silence))
 		w.shows(first.ID+" mia", sure(w.act(w.mia, silence)).ID, w.log(w.ada)[0].ModeratorName)
 		written("silenced 3 1")
@@ -166,15 +163,8 @@ func TestAccountsThatAnEarlierReleaseHidAreRecountedOnceAfterTheUpgrade(t *testi
 				changed[schema.First(keys[0])]++
 			}
 		})
-		waits := 3
-		for range 2 {
-			w.Recount(w.ctx, func() bool {
-				if waits--; waits >= 0 && len(changed) > 0 {
-					w.t.Error("it did not wait for the upgrade")
-				}
-				return waits > 0
-			})
-		}
+		w.Recount(w.ctx)
+		w.Recount(w.ctx)
 		w.shows("1 1 open", len(changed), changed[w.bob.User], sure(w.Settings(w.ctx)).SignUp)
 	})
 }

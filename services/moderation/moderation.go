@@ -43,8 +43,6 @@ type Service struct {
 	Mail   users.Mail
 	// Ended is called after the tokens of an account were ended.
 	Ended func(ctx context.Context, user string)
-	// Mixed reports whether some node runs a build that would not respect what moderators do.
-	Mixed func() bool
 	Now   func() time.Time
 
 	community atomic.Pointer[social.Community] // as it was last read
@@ -100,9 +98,6 @@ func (s *Service) entryOn(by staff, act social.Act, u social.User, reason string
 
 // commit makes the changes of an action and logs it. When it returns, all owners in reach have both.
 func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutation) error {
-	if s.Mixed() {
-		return social.ErrUpgrading
-	}
 	if err := schema.WriteEverywhere(ctx, s.Rows, store.Write{Serial: true, Mutations: append(ms, schema.Logging(a))}); err != nil {
 		return fmt.Errorf("%s: %w", a.Action, schema.Behind(err))
 	}

@@ -14,16 +14,16 @@ import (
 // recountRetry is the pause between attempts of Recount.
 const recountRetry = 5 * time.Second
 
-// Recount takes the accounts that an earlier release has silenced or suspended out of counts. It waits
-// until upgrading returns false, and returns when the work is done or ctx ends.
-func (s *Service) Recount(ctx context.Context, upgrading func() bool) {
+// Recount takes the accounts that an earlier release has silenced or suspended out of counts. It
+// returns when the work is done or ctx ends.
+func (s *Service) Recount(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(recountRetry):
 		}
-		if !upgrading() && s.recount(ctx) == nil {
+		if s.recount(ctx) == nil {
 			return
 		}
 	}

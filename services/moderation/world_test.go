@@ -25,7 +25,6 @@ type world struct {
 	rows               *servicetest.Store
 	ada, mia, bob, eve social.Identity
 	ended              []string // accounts whose log-ins were ended
-	mixed              bool
 }
 
 var (
@@ -45,7 +44,6 @@ func inWorld(t *testing.T, test func(*world)) {
 		w.Service = &moderation.Service{
 			Rows: rows, Users: accounts, Posts: texts, Policy: rules, Jobs: jobs.New(jobs.Config{Rows: rows}), Now: time.Now,
 			Ended: func(_ context.Context, user string) { w.ended = append(w.ended, user) },
-			Mixed: func() bool { return w.mixed },
 		}
 		w.ada, w.mia, w.bob, w.eve = w.signUp("ada"), w.signUp("mia"), w.signUp("bob"), w.signUp("eve")
 		sure(w.SetRole(w.ctx, operator, "@ada", social.RoleAdmin))

@@ -20,16 +20,15 @@ const abandonedAfter = time.Minute
 
 // Errors that the object store's clients know by names of their own. All are *social.Error.
 var (
-	ErrNoBucket  = social.Errorf(social.NotFound, "there is no such bucket")
-	ErrTaken     = social.Errorf(social.Conflict, "another account has a bucket with this name; choose another")
-	ErrYours     = social.Errorf(social.Conflict, "you already own this bucket")
-	ErrNotEmpty  = social.Errorf(social.Conflict, "the bucket is not empty")
-	ErrBuckets   = social.Errorf(social.Conflict, "the account has reached the limit of %d buckets; delete one first", social.MaxBuckets)
-	ErrNoObject  = social.Errorf(social.NotFound, "there is no such object")
-	ErrNoUpload  = social.Errorf(social.NotFound, "there is no such upload")
-	ErrChanged   = social.Errorf(social.Conflict, "the object has changed")
-	ErrLongKey   = social.InvalidField("key", "must have at most %d bytes", social.MaxObjectKey)
-	ErrUpgrading = social.Errorf(social.Unavailable, "keys this long are accepted only after all nodes are upgraded")
+	ErrNoBucket = social.Errorf(social.NotFound, "there is no such bucket")
+	ErrTaken    = social.Errorf(social.Conflict, "another account has a bucket with this name; choose another")
+	ErrYours    = social.Errorf(social.Conflict, "you already own this bucket")
+	ErrNotEmpty = social.Errorf(social.Conflict, "the bucket is not empty")
+	ErrBuckets  = social.Errorf(social.Conflict, "the account has reached the limit of %d buckets; delete one first", social.MaxBuckets)
+	ErrNoObject = social.Errorf(social.NotFound, "there is no such object")
+	ErrNoUpload = social.Errorf(social.NotFound, "there is no such upload")
+	ErrChanged  = social.Errorf(social.Conflict, "the object has changed")
+	ErrLongKey  = social.InvalidField("key", "must have at most %d bytes", social.MaxObjectKey)
 )
 
 // CreateBucket makes a bucket of owner, or fails with ErrTaken, ErrYours or ErrBuckets.

@@ -34,7 +34,7 @@ func (may Condition) check(key string, row crdt.Row) error {
 // the content. Checksum, when not nil, is asked for the checksum once r is at its end. The error
 // of r is returned as it is, and files.ErrTooLarge beyond limit bytes.
 func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r io.Reader, limit int64, checksum func() social.Checksum, may Condition) (social.Object, error) {
-	if err := s.checkKey(o.Key); err != nil {
+	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
 	if may != nil { // before the content travels
@@ -60,7 +60,7 @@ func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r i
 // Copy stores the content of another object under o.Key. No content is copied. The checksum is
 // that of the other, unless o has one. It returns ErrNoObject if the other has been replaced or deleted.
 func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket, o social.Object, may Condition) (social.Object, error) {
-	if err := s.checkKey(o.Key); err != nil {
+	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
 	f, rest, err := s.cfg.Files.Join(ctx, b.Owner, []string{from.File})
@@ -77,12 +77,9 @@ func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket,
 	return s.place(ctx, b, o, f, may, rest)
 }
 
-func (s *Service) checkKey(key string) error {
+func checkKey(key string) error {
 	if len(key) > social.MaxObjectKey {
 		return ErrLongKey
-	}
-	if len(key) > social.MaxEarlierObjectKey && s.cfg.Mixed() {
-		return ErrUpgrading
 	}
 	return nil
 }

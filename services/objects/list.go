@@ -29,8 +29,7 @@ type Listing struct {
 	Next     string
 }
 
-// behind returns a string that no key under a common prefix sorts after. It is UTF-8, since
-// earlier builds refuse a scan with any other bound.
+// behind returns a string that no key under a common prefix sorts after. It is valid UTF-8.
 func behind(common string) string {
 	return common + strings.Repeat(string(utf8.MaxRune), max(0, social.MaxObjectKey-len(common))/utf8.UTFMax+1)
 }

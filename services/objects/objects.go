@@ -20,15 +20,13 @@ type Directory interface {
 	Resolve(ctx context.Context, ref string) (string, error)
 }
 
-// Config is what the service needs. All but Now and Mixed is required.
+// Config is what the service needs. All but Now is required.
 type Config struct {
 	Rows  store.Rows
 	Users Directory
 	Files *files.Service
 	// Key is the key from which the secrets of access keys are derived.
 	Key []byte
-	// Mixed reports whether a node of the first release is alive. Nil means that none is.
-	Mixed func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -43,9 +41,6 @@ type Service struct {
 func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
-	}
-	if cfg.Mixed == nil {
-		cfg.Mixed = func() bool { return false }
 	}
 	return &Service{cfg, newest{cfg.Rows}}
 }

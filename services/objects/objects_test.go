@@ -27,7 +27,6 @@ type world struct {
 	users   *users.Service
 	objects *objects.Service
 	now     time.Time
-	mixed   bool
 }
 
 func newWorld(t *testing.T) *world {
@@ -39,7 +38,7 @@ func newWorld(t *testing.T) *world {
 	w.must(err)
 	w.objects = objects.New(objects.Config{
 		Rows: w.rows, Users: w.users, Files: files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}), Key: []byte("key"),
-		Now: func() time.Time { return w.now }, Mixed: func() bool { return w.mixed },
+		Now: func() time.Time { return w.now },
 	})
 	return w
 }
@@ -181,7 +180,7 @@ func TestOfConcurrentPutsOneFileStaysAndOneConditionHolds(t *testing.T) {
 	}
 }
 
-func TestLongKeysWaitForTheUpgradeOfAllNodes(t *testing.T) {
+func TestTheLongestKeyFitsInARow(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := w.bucket(w.signUp("ada"), strings.Repeat("b", social.MaxBucketName))
@@ -189,15 +188,6 @@ func TestLongKeysWaitForTheUpgradeOfAllNodes(t *testing.T) {
 	if k := schema.Object(b.Owner, b.Name, long); len(k.Sort) > store.MaxSort {
 		t.Errorf("the row of the longest key has %d bytes, more than %d", len(k.Sort), store.MaxSort)
 	}
-	if k := schema.Object(b.Owner, b.Name, long[:social.MaxEarlierObjectKey]); len(k.Sort) != 512 {
-		t.Errorf("nodes of the first release read 512 bytes, not %d", len(k.Sort))
-	}
-	w.mixed = true
-	if err := w.put(b, long, nil); !errors.Is(err, objects.ErrUpgrading) {
-		t.Errorf("while a node of the first release is alive: %v", err)
-	}
-	w.must(w.put(b, long[:social.MaxEarlierObjectKey], nil))
-	w.mixed = false
 	w.must(w.put(b, long, nil))
 }
 

@@ -35,7 +35,7 @@ var (
 
 // Begin starts an upload in parts of o, and returns its id.
 func (s *Service) Begin(ctx context.Context, b social.Bucket, o social.Object) (string, error) {
-	if err := s.checkKey(o.Key); err != nil {
+	if err := checkKey(o.Key); err != nil {
 		return "", err
 	}
 	slot, _ := social.SlotOf(b.Owner)

@@ -47,9 +47,6 @@ func (s *Service) threadKey(ctx context.Context, who social.Identity, id string)
 	if who.Anonymous() {
 		return store.Key{}, social.Errorf(social.Unauthenticated, "log in to mute threads")
 	}
-	if s.upgrading != nil && s.upgrading() {
-		return store.Key{}, social.ErrUpgrading
-	}
 	v, err := s.confirmed(ctx, who, id)
 	if err != nil {
 		return store.Key{}, err

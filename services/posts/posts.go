@@ -40,9 +40,8 @@ type Config struct {
 	Relations Relations
 	// Policy vets what members write. If nil, everything is allowed.
 	Policy Policy
-	// Upgrading reports whether the cluster has a node of the first or second release, and HasOlderNode
-	// whether it has one of any release before this. Nil means never.
-	Upgrading, HasOlderNode func() bool
+	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
+	HasOlderNode func() bool
 	// PublicURL is the cluster's address. If it is set, @name@host is a mention on its host alone.
 	PublicURL string
 	// Now is the wall clock. Nil means time.Now.
@@ -74,7 +73,6 @@ type Service struct {
 	marksOf       *cache.Cache[marked]
 	known         *cache.Cache[account]
 	screens       *cache.Cache[screens]
-	upgrading     func() bool // may be nil
 	hasOlderNode  func() bool
 	results       *cache.Cache[result]
 	pages         *cache.Cache[page]
@@ -97,7 +95,7 @@ func New(cfg Config) (*Service, error) {
 	if cfg.CacheBytes == 0 {
 		cfg.CacheBytes = defaultCache
 	}
-	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, upgrading: cfg.Upgrading, hasOlderNode: cfg.HasOlderNode, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
+	s := &Service{rows: cfg.Rows, users: cfg.Users, relations: cfg.Relations, policy: cfg.Policy, now: cfg.Now, hasOlderNode: cfg.HasOlderNode, current: cfg.Current, subscriptions: cfg.Subscriptions, clock: new(clock)}
 	if public, err := url.Parse(cfg.PublicURL); err == nil {
 		s.host = public.Host
 	}

@@ -58,5 +58,5 @@ func KindOf(err error) Kind {
 	return Internal
 }
 
-// ErrUpgrading refuses what nodes of an earlier release would not respect.
+// ErrUpgrading refuses what nodes of the previous release would not respect.
 var ErrUpgrading = Errorf(Unavailable, "this is available only after all nodes are upgraded")

@@ -21,7 +21,9 @@ const (
 	MaxObjectKey      = 1024 // bytes
 	MaxKeyDescription = 100  // characters
 
-	// MaxEarlierObjectKey is what nodes of the first release can store.
+	// MaxEarlierObjectKey was the limit of the first release.
+	//
+	// Deprecated: use MaxObjectKey.
 	MaxEarlierObjectKey = 421
 )
 

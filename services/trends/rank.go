@@ -49,7 +49,7 @@ type tagCount struct {
 	Posts   int      `cbor:"2,keyasint"`
 	Authors int      `cbor:"3,keyasint"`
 	Usual   float64  `cbor:"4,keyasint"`           // authors per day of the baseline
-	Days    *history `cbor:"5,keyasint,omitempty"` // of named tags only; earlier releases send none
+	Days    *history `cbor:"5,keyasint,omitempty"` // of named tags only
 }
 
 func encode(a answer) ([]byte, error) { return cbor.Marshal(a) }

@@ -96,9 +96,6 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 
 // secure changes fields of a user's credential, and further rows, at all owners in reach.
 func (s *Service) secure(ctx context.Context, user string, further []store.Mutation, fields ...store.FieldValue) error {
-	if s.mixed() {
-		return social.ErrUpgrading
-	}
 	w := store.Write{Serial: true, Mutations: append(further, schema.Set(schema.Credential(user), fields...))}
 	if err := schema.WriteEverywhere(ctx, s.rows, w); err != nil {
 		return fmt.Errorf("write credential of %s: %w", user, schema.Behind(err))

@@ -42,33 +42,26 @@ func (s *Service) session(u social.User, generation string) (social.Session, soc
 
 func expiry(issued time.Time) time.Time { return issued.Add(tokenLife).UTC().Truncate(time.Second) }
 
-// noted returns the mutation that makes the row of a log-in, and none while some node does
-// not know such rows.
-func (s *Service) noted(who social.Identity, device string) []store.Mutation {
-	if s.mixed() {
-		return nil
-	}
-	return []store.Mutation{{
+// noted returns the mutation that makes the row of a log-in.
+func noted(who social.Identity, device string) store.Mutation {
+	return store.Mutation{
 		Key: schema.LogIn(who.User, who.TokenID), Op: store.Put, Value: schema.EncodeLogIn(device, who.Generation),
 		Fields: []store.FieldValue{{ID: schema.FieldExpires, Value: schema.EncodeTime(who.Expires)}},
-	}}
+	}
 }
 
 // note writes the row of a log-in, and removes those of log-ins that have ended. A failure
 // does not matter: the token is good without, and the next renewal writes the row.
 func (s *Service) note(ctx context.Context, who social.Identity, device string) {
-	noted := s.noted(who, device)
-	if len(noted) == 0 {
-		return
-	}
+	ms := []store.Mutation{noted(who, device)}
 	ctx, cancel := context.WithTimeout(ctx, noteTime)
 	defer cancel()
 	others, err := s.rows.Scan(ctx, schema.Of(schema.FamilyLogIn, who.User, "", false, maxLogIns+sweep))
 	if err == nil {
-		others = slices.DeleteFunc(others, func(e store.Entry) bool { return e.Key == noted[0].Key })
-		noted = append(noted, s.surplus(others, who.Generation)...)
+		others = slices.DeleteFunc(others, func(e store.Entry) bool { return e.Key == ms[0].Key })
+		ms = append(ms, s.surplus(others, who.Generation)...)
 	}
-	_, _ = s.rows.Write(ctx, store.Write{Mutations: noted})
+	_, _ = s.rows.Write(ctx, store.Write{Mutations: ms})
 }
 
 // surplus returns the removals of rows of log-ins that have ended, and of those that expire
@@ -103,9 +96,7 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 	if err := validateDevice(device); err != nil {
 		return "", time.Time{}, err
 	}
-	if !s.mixed() { // an earlier build forgets the revocation when the first token has expired
-		who.Expires = expiry(s.now())
-	}
+	who.Expires = expiry(s.now())
 	row, err := s.rows.Get(ctx, schema.LogIn(who.User, who.TokenID))
 	if known, unread := schema.DecodeLogIn(row); unread == nil {
 		device = known.Device
@@ -217,7 +208,7 @@ func (s *Service) end(ctx context.Context, user, id string, granted bool) error 
 	}
 	if granted {
 		ms = append(ms, store.Mutation{Key: schema.Grant(user, id), Op: store.Remove})
-	} else if !s.mixed() {
+	} else {
 		ms = append(ms, store.Mutation{Key: schema.LogIn(user, id), Op: store.Remove})
 	}
 	if err := s.endTokens(ctx, user, store.Write{Mutations: ms}); err != nil {

@@ -200,26 +200,6 @@ func TestALogInWorksWithoutBeingNoted(t *testing.T) {
 	}
 }
 
-func TestAnEarlierBuildSeesNothingThatItDoesNotKnow(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t)
-	s, err := users.New(users.Config{Rows: refusesLogIns{f.rows}, Now: f.clock.now, HashCost: cheap, Mixed: func() bool { return true }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.Create(t.Context(), social.NewUser{Username: "ann", Password: "correct horse"}); err != nil {
-		t.Fatal(err)
-	}
-	session, who := f.logIn(t, "")
-	f.clock.pass(time.Hour)
-	if _, expires, err := s.Renew(t.Context(), who, ""); err != nil || !expires.Equal(session.ExpiresAt) {
-		t.Errorf("a token is renewed beyond what the earlier build remembers: %v, %v", expires, err)
-	}
-	if err := s.LogOut(t.Context(), who); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestATokenOfTheFirstReleaseGoesOnWorkingAndCanBeRenewed(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

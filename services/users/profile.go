@@ -48,16 +48,13 @@ func (s *Service) Update(ctx context.Context, who social.Identity, ref string, p
 	if patch.Unsearchable != nil {
 		ended = append(ended, schema.Reached(u.ID, schema.ReachSearch))
 	}
-	protects := patch.Locked != nil || patch.Unsearchable != nil
 	switch {
-	case protects && s.mixed():
-		return social.User{}, social.ErrUpgrading
 	case patch.Username != nil && *patch.Username != u.Username:
 		if u.DisplayName == u.Username && patch.DisplayName == nil {
 			patch.DisplayName = new(string) // it follows the username
 		}
 		err = s.rename(ctx, u, patch, ended)
-	case protects:
+	case patch.Locked != nil || patch.Unsearchable != nil:
 		err = schema.WriteEverywhere(ctx, s.rows, store.Write{Mutations: append(ended, edit(u.ID, patch))})
 	default:
 		// Write even a patch without fields, so that the reply can say how many copies

@@ -81,10 +81,10 @@ func (s *Service) again(ctx context.Context, n social.NewUser, a account) (socia
 		}
 	}
 	session, who := s.session(a.user, a.Generation)
-	_, err = s.rows.Write(ctx, store.Write{Mutations: append(s.noted(who, n.Device), store.Mutation{
+	_, err = s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{noted(who, n.Device), {
 		Key: schema.User(a.user.ID), Op: store.Update, If: store.IfExists,
 		Fields: []store.FieldValue{{ID: schema.FieldSignedUp, Value: []byte{1}}},
-	})})
+	}}})
 	if err != nil {
 		return social.Session{}, false, fmt.Errorf("renew sign-up of %s: %w", a.user.ID, schema.Behind(err))
 	}

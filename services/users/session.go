@@ -88,7 +88,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 		}
 	}
 	session, who := s.session(patched(u, social.UserPatch{}), "")
-	_, err := s.rows.Write(ctx, store.Write{Mutations: append(s.noted(who, n.Device), ms...)})
+	_, err := s.rows.Write(ctx, store.Write{Mutations: append([]store.Mutation{noted(who, n.Device)}, ms...)})
 	if err != nil {
 		err = fmt.Errorf("write user %s: %w", u.ID, err)
 	}

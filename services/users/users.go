@@ -58,10 +58,6 @@ type Config struct {
 	Current func(ctx context.Context, slot store.Slot) bool
 	// Subscriptions, which may be nil, spares that read for other slots too.
 	Subscriptions store.Subscriptions
-	// Mixed reports whether some node runs a build that does not know log-ins as rows. While
-	// it does, none are written, and renewed tokens expire with those that they replace. Nil
-	// means never.
-	Mixed func() bool
 	// Ended is called after tokens of an account were ended: from then on, all reachable
 	// owners refuse them. Nil means that nobody is told.
 	Ended func(ctx context.Context, user string)
@@ -89,7 +85,6 @@ type Service struct {
 	now           func() time.Time
 	current       func(context.Context, store.Slot) bool
 	subscriptions store.Subscriptions // may be nil
-	mixed         func() bool
 	ended         func(context.Context, string)
 	policy        Policy // may be nil
 	mail          Mail
@@ -109,9 +104,6 @@ func New(cfg Config) (*Service, error) {
 	}
 	if cfg.Current == nil {
 		cfg.Current = func(context.Context, store.Slot) bool { return false }
-	}
-	if cfg.Mixed == nil {
-		cfg.Mixed = func() bool { return false }
 	}
 	if cfg.Ended == nil {
 		cfg.Ended = func(context.Context, string) {}
@@ -137,7 +129,7 @@ func New(cfg Config) (*Service, error) {
 		return nil, err
 	}
 	return &Service{
-		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, mixed: cfg.Mixed, ended: cfg.Ended,
+		rows: cfg.Rows, now: cfg.Now, current: cfg.Current, subscriptions: cfg.Subscriptions, ended: cfg.Ended,
 		policy: cfg.Policy, mail: cfg.Mail, codeKey: codeKey, passwords: passwords, key: key, tokens: tokens, limits: newLimits(),
 		countGuess: cfg.CountGuess, signUps: ratelimit.PerMinute(cfg.SignUpsPerMinute, "too many sign-ups from your address"),
 	}, nil

@@ -56,7 +56,7 @@ func (g *Gateway) answer(err error, bucket, upload string) error {
 	case errors.Is(err, store.ErrOverloaded):
 		return s3err.GetAPIError(s3err.ErrSlowDown)
 	case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrUncertain), errors.Is(err, store.ErrDurability),
-		errors.Is(err, objects.ErrUpgrading), errors.Is(err, context.DeadlineExceeded):
+		errors.Is(err, context.DeadlineExceeded):
 		g.cfg.Log.Info("an S3 request failed and should be retried", "error", err)
 		return s3err.APIError{Code: "ServiceUnavailable", Description: "The data cannot be reached now. Please try again.", HTTPStatusCode: http.StatusServiceUnavailable}
 	}
