@@ -18,7 +18,7 @@ import (
 
 // Progress is the writes whose consequences are complete. The leaders of partitions send it to the
 // other owners with protoProgress, one-way, so that a node hears only of what it stores. A message
-// that cannot be sent goes on progressTopic instead, which all builds read and which finds a way
+// that cannot be sent goes on progressTopic instead, which finds a way
 // around a broken link, but brings it to every node several times.
 const protoProgress, progressTopic = "node/progress", "progress"
 
@@ -35,9 +35,6 @@ const progressChunk = 8192
 // progressQueue bounds the messages that wait to be sent. If one is dropped, other
 // owners may repeat the work.
 const progressQueue = 64
-
-// maxRules is greater than any rules version and less than any replica incarnation.
-const maxRules = causal.Replica(1<<32 - 1)
 
 // progress tells the other owners of the progress of the fan-out, without blocking it.
 type progress struct {
@@ -140,9 +137,7 @@ func (p *progress) sendTo(ctx context.Context, peer p2p.NodeID, done []store.See
 }
 
 // rulesEntry is the partition number of the first entry of each message. That entry is
-// not a write: the replica in its dot is the rules version of the sender. No incarnation
-// has such a low number, so builds that do not know the entry treat it as a write that
-// never arrives.
+// not a write: the replica in its dot is the rules version of the sender.
 const rulesEntry = store.Partition(1<<16 - 1)
 
 func encodeSeen(done []store.Seen) []byte {
@@ -158,10 +153,10 @@ func appendSeen(b []byte, s store.Seen) []byte {
 	return causal.AppendDot(binary.BigEndian.AppendUint16(b, uint16(s.Partition)), s.Dot)
 }
 
-// decodeSeen returns the writes in a message, and the rules version of its sender, or 0
-// if it has none.
-func decodeSeen(b []byte) (rules causal.Replica, out []store.Seen, err error) {
-	for first := true; len(b) > 0; first = false {
+// decodeSeen returns the rules version of a message's sender, and the writes in the message.
+func decodeSeen(b []byte) (causal.Replica, []store.Seen, error) {
+	var entries []store.Seen
+	for len(b) > 0 {
 		if len(b) < 2 {
 			return 0, nil, causal.ErrMalformed
 		}
@@ -169,13 +164,10 @@ func decodeSeen(b []byte) (rules causal.Replica, out []store.Seen, err error) {
 		if err != nil {
 			return 0, nil, err
 		}
-		s := store.Seen{Partition: store.Partition(binary.BigEndian.Uint16(b)), Dot: dot}
-		b = rest
-		if first && s.Partition == rulesEntry && dot.Replica <= maxRules {
-			rules = dot.Replica
-			continue
-		}
-		out = append(out, s)
+		entries, b = append(entries, store.Seen{Partition: store.Partition(binary.BigEndian.Uint16(b)), Dot: dot}), rest
 	}
-	return rules, out, nil
+	if len(entries) == 0 || entries[0].Partition != rulesEntry {
+		return 0, nil, causal.ErrMalformed
+	}
+	return entries[0].Dot.Replica, entries[1:], nil
 }

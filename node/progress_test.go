@@ -1,7 +1,6 @@
 package node
 
 import (
-	"encoding/binary"
 	"log/slog"
 	"maps"
 	"slices"
@@ -31,13 +30,13 @@ type newsroom struct {
 	heard map[p2p.NodeID][]store.Seen
 }
 
-// deaf is the transport of a build that knows progress only as gossip.
+// deaf is a transport to which no direct message can be sent.
 type deaf struct{ p2p.Transport }
 
 func (deaf) Handle(string, p2p.Handler) {}
 
 // inNewsroom runs a test with nodes a to f, of which f is joining.
-func inNewsroom(t *testing.T, earlier p2p.NodeID, test func(*newsroom)) {
+func inNewsroom(t *testing.T, unreached p2p.NodeID, test func(*newsroom)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		r := &newsroom{t: t, net: simnet.New(simnet.Options{}), nodes: map[p2p.NodeID]*progress{}, heard: map[p2p.NodeID][]store.Seen{}}
@@ -49,7 +48,7 @@ func inNewsroom(t *testing.T, earlier p2p.NodeID, test func(*newsroom)) {
 				member.State = ring.Joining
 			}
 			view.Set(member)
-			r.join(id, id == earlier)
+			r.join(id, id == unreached)
 		}
 		r.ring = ring.New(view)
 		time.Sleep(time.Minute) // all see each other
@@ -57,10 +56,10 @@ func inNewsroom(t *testing.T, earlier p2p.NodeID, test func(*newsroom)) {
 	})
 }
 
-func (r *newsroom) join(id p2p.NodeID, earlier bool) {
+func (r *newsroom) join(id p2p.NodeID, unreached bool) {
 	net := r.net.Join(id, p2p.Addrs{})
 	deps := Deps{Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members()}
-	if earlier {
+	if unreached {
 		deps.Transport = deaf{deps.Transport}
 	}
 	news, err := newProgress(deps, func() *ring.Ring { return r.ring }, slog.New(slog.DiscardHandler), func(done []store.Seen) {
@@ -131,7 +130,7 @@ func TestADeadOwnerKeepsNoProgressFromTheOthers(t *testing.T) {
 	})
 }
 
-func TestAnEarlierBuildHearsOfProgressByGossip(t *testing.T) {
+func TestProgressThatCannotBeSentDirectlyIsGossiped(t *testing.T) {
 	inNewsroom(t, "d", func(r *newsroom) {
 		for range 3 {
 			done, heard := r.announce()
@@ -153,8 +152,8 @@ func TestOneFailedSendLeavesLaterProgressOffTheTopic(t *testing.T) {
 
 func TestNewsOfABuildThatDerivesLessIsLetPass(t *testing.T) {
 	inNewsroom(t, "", func(r *newsroom) {
-		unnumbered := appendSeen(nil, aWrite) // as builds said it that named no rules
-		if heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, unnumbered) }); len(heard) > 0 {
+		older := appendSeen(appendSeen(nil, store.Seen{Partition: rulesEntry, Dot: causal.Dot{Replica: fanout.Rules - 1, Seq: 1}}), aWrite)
+		if heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, older) }); len(heard) > 0 {
 			r.t.Errorf("took %v for done", heard)
 		}
 		heard := r.hearing(func() { r.net.InjectGossip("a", progressTopic, encodeSeen([]store.Seen{aWrite})) })
@@ -162,22 +161,4 @@ func TestNewsOfABuildThatDerivesLessIsLetPass(t *testing.T) {
 			r.t.Errorf("of a node of this build heard %v", heard)
 		}
 	})
-}
-
-func TestBuildsThatKnowOfNoRulesReadTheNewsAllTheSame(t *testing.T) {
-	t.Parallel()
-	message := encodeSeen([]store.Seen{aWrite})
-	var read []store.Seen
-	for len(message) > 0 { // what such builds did
-		dot, rest, err := causal.ConsumeDot(message[2:])
-		if err != nil {
-			t.Fatal(err)
-		}
-		read = append(read, store.Seen{Partition: store.Partition(binary.BigEndian.Uint16(message)), Dot: dot})
-		message = rest
-	}
-	want := []store.Seen{{Partition: rulesEntry, Dot: causal.Dot{Replica: fanout.Rules, Seq: 1}}, aWrite}
-	if !slices.Equal(read, want) {
-		t.Errorf("read %v, want %v", read, want)
-	}
 }

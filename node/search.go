@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,13 +14,8 @@ import (
 	"grapevine/store"
 )
 
-// The protocols ask a node to search some partitions. Their messages are those of
-// services/search. A node that serves only the earlier one ignores who the viewer is: its
-// hits and counts include posts that they may not see.
-const (
-	protoSearch        = "node/search/2"
-	protoSearchEarlier = "node/search"
-)
+// protoSearch asks a node to search some partitions. Its messages are those of services/search.
+const protoSearch = "node/search/2"
 
 // startSearch starts the indexer and returns it with the service that searches all nodes.
 func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, users search.Users, relations search.Relations) (*search.Service, *search.Indexer) {
@@ -39,9 +33,6 @@ func (n *Node) startSearch(metrics prometheus.Registerer, posts search.Posts, us
 	})
 	n.deps.Transport.Handle(protoSearch, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 		return indexer.Answer(ctx, request)
-	})
-	n.deps.Transport.Handle(protoSearchEarlier, func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
-		return indexer.AnswerEarlier(ctx, request)
 	})
 	n.parts.add("the search index", n.onceActive(indexer.Run))
 	return search.New(search.ServiceConfig{Posts: posts, Users: users, Relations: relations, Nodes: (*searched)(n), Metrics: metrics}), indexer
@@ -91,10 +82,5 @@ func (s *searched) Deal(partitions []store.Partition, tried func(node string, p 
 
 // Ask implements search.Nodes.
 func (s *searched) Ask(ctx context.Context, node string, request []byte) ([]byte, error) {
-	reply, err := s.deps.Transport.Call(ctx, p2p.NodeID(node), protoSearch, request)
-	var remote *p2p.RemoteError
-	if errors.As(err, &remote) && remote.Code == p2p.CodeUnsupported {
-		return s.deps.Transport.Call(ctx, p2p.NodeID(node), protoSearchEarlier, request)
-	}
-	return reply, err
+	return s.deps.Transport.Call(ctx, p2p.NodeID(node), protoSearch, request)
 }

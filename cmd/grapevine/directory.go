@@ -56,7 +56,7 @@ func (o operator) direct(c *console, exactly bool) error {
 	}
 	record, err := node.ReadRecord(o.Data)
 	switch {
-	case c.named, errors.Is(err, fs.ErrNotExist): // an earlier release writes no record, and may be at the usual address
+	case c.named, errors.Is(err, fs.ErrNotExist): // the previous release writes no record, and may be at the usual address
 	case err != nil:
 		return unreadable(err)
 	case !record.Running:

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"grapevine/node/client"
@@ -19,50 +18,7 @@ func look(c *console, wait time.Duration, operates bool) (client.Overview, error
 	if operates {
 		return c.client.Overview(ctx, false, false)
 	}
-	o, err := c.client.Status(ctx)
-	if client.StatusOf(err) == http.StatusNotFound { // an earlier build
-		return lookAtEach(c.ctx, c.client, wait)
-	}
-	return o, err
-}
-
-// lookAtEach asks every node over its own API.
-func lookAtEach(ctx context.Context, c *client.Client, wait time.Duration) (o client.Overview, err error) {
-	answers, err := everyone(ctx, c, wait, func(ctx context.Context, c *client.Client) (r client.NodeReport, err error) {
-		h, err := c.Health(ctx)
-		if err != nil {
-			return r, err
-		}
-		l, err := c.Load(ctx)
-		return client.NodeReport{Health: &h, Load: &l}, err
-	}, func(r client.NodeReport) string {
-		if r.Health == nil {
-			return ""
-		}
-		return r.Health.Node
-	})
-	if err != nil {
-		return o, err
-	}
-	if o.Ring, err = c.Ring(ctx); err != nil {
-		return o, err
-	}
-	members := make([]client.Member, 0, len(answers))
-	for _, a := range answers {
-		members = append(members, a.member)
-	}
-	for _, a := range answers {
-		r := a.said
-		if a.err != nil {
-			r = client.NodeReport{Error: a.err.Error()}
-		}
-		if r.Member = a.member; a.member.Self {
-			r.Sees = health.Contacts(members)
-		}
-		o.Nodes = append(o.Nodes, r)
-	}
-	o.Verdict = health.Of(reportsOf(o))
-	return o, nil
+	return c.client.Status(ctx)
 }
 
 // reportsOf returns the input of health.Of, as far as an overview has it.

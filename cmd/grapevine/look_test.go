@@ -63,39 +63,6 @@ func TestTheLoopbackOfAnotherMachineIsNotAsked(t *testing.T) {
 	}
 }
 
-func TestANodeOfAnEarlierBuildIsAskedForTheStatusToo(t *testing.T) {
-	t.Parallel()
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		members := []client.Member{
-			{ID: "node-a", RingState: "active", Alive: true, Self: true},
-			{ID: "node-b", RingState: "active", Alive: true, HTTP: "127.0.0.1:1"},
-		}
-		answers := map[string]any{
-			"/v1/cluster/members": map[string]any{"items": members},
-			"/v1/cluster/ring":    client.Ring{Cluster: "c", Members: []client.RingMember{}},
-			"/v1/cluster/health":  client.Health{Status: client.HealthOK, Node: "node-a", Readiness: client.Readiness{Ready: true}},
-			"/v1/cluster/load":    client.Load{Node: "node-a"},
-		}
-		answer, ok := answers[r.URL.Path]
-		if !ok {
-			w.WriteHeader(http.StatusNotFound)
-		}
-		// An error here makes the test fail.
-		_ = json.NewEncoder(w).Encode(answer)
-	}))
-	defer s.Close()
-	c := &console{ctx: t.Context(), client: client.New(s.URL)}
-	defer c.client.Close()
-	o, err := look(c, time.Minute, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := statusOf(o)
-	if r.Well || len(r.Problems) != 1 || !strings.Contains(r.Problems[0].What, "node-b") || !r.Nodes[0].Answers || r.Nodes[1].Answers || !r.Nodes[1].Alive {
-		t.Errorf("%+v", r)
-	}
-}
-
 func TestAFailedRefreshDoesNotBreakTheJSONOfAWatch(t *testing.T) {
 	t.Parallel()
 	ctx, stop := context.WithCancel(t.Context())

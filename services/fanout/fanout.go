@@ -20,9 +20,7 @@ import (
 
 // Rules is the version of the rules by which this build derives consequences. It grows
 // when an action gets a new consequence. A worker accepts announcements (Done) only of
-// work done by its own rules or later ones. Builds without a version derived no
-// notifications, webhooks or lists, and those of version 1 no conversations. Those of
-// version 2 leave suspended accounts in counts.
+// work done by its own rules or later ones.
 const Rules = 3
 
 // consumer is the name of the worker's cursor in the change log.

@@ -276,12 +276,11 @@ func (d *derivation) revise(id string, row crdt.Row) ([]store.Mutation, error) {
 		ms = append(ms, m)
 	}
 	if p.Visibility == social.Public {
-		now := text.ListedAs(p.Text, p.Tags)
-		for _, tag := range append(links.Tags, now...) {
+		for _, tag := range append(links.Tags, p.Tags...) {
 			ever.tags[tag] = true
 		}
 		for _, tag := range slices.Sorted(maps.Keys(ever.tags)) {
-			ms = append(ms, present(schema.Tagged(tag, id), slices.Contains(now, tag)))
+			ms = append(ms, present(schema.Tagged(tag, id), slices.Contains(p.Tags, tag)))
 		}
 	}
 	return d.lacking(ms) // most edits change few of these rows
@@ -294,10 +293,8 @@ func (d *derivation) current(id string, links schema.Links) (schema.Links, error
 		return links, err
 	}
 	p, err := schema.DecodePost(id, row)
-	left := func(now []string) func(string) bool {
-		return func(one string) bool { return !slices.Contains(now, one) }
-	}
-	links.Tags = slices.DeleteFunc(links.Tags, left(text.ListedAs(p.Text, p.Tags)))
-	links.Mentions = slices.DeleteFunc(links.Mentions, left(p.Mentions))
+	// The first release stored some hashtags in another form.
+	links.Tags = slices.DeleteFunc(links.Tags, func(tag string) bool { return !slices.Contains(p.Tags, text.FoldTag(tag)) })
+	links.Mentions = slices.DeleteFunc(links.Mentions, func(user string) bool { return !slices.Contains(p.Mentions, user) })
 	return links, err
 }

@@ -152,26 +152,22 @@ func TestTagsFollowEditsAndDeletions(t *testing.T) {
 	})
 }
 
-// TestAPostIsListedForNodesOfTheFirstReleaseToo has a hashtag that they compare in another
-// form.
-func TestAPostIsListedForNodesOfTheFirstReleaseToo(t *testing.T) {
+// The first release listed #Straße under "straße", which is now "strasse".
+func TestAHashtagStoredByTheFirstReleaseIsListedUntilAnEditAndRemovedWithItsPost(t *testing.T) {
 	inBubble(t, func(w *world) {
-		w.start(newLog(w), true, nil)
 		ann := w.signUp("ann")
 		id := w.post(ann, social.NewPost{Text: "#Straße"})
-		for _, now := range []struct {
-			text   string
-			listed []string
-		}{{"", []string{id}}, {"#wein", nil}, {"die #Straße", []string{id}}} {
-			if now.text != "" {
-				_, err := w.posts.Edit(t.Context(), ann, id, now.text)
-				w.must(err)
-			}
-			synctest.Wait()
-			for _, form := range []string{"strasse", "straße"} {
-				wantIDs(t, form+" after "+now.text, w.tagged(form), now.listed)
-			}
-		}
+		w.write(schema.Set(schema.AuthorPost(ann.User, id), store.FieldValue{ID: schema.FieldTags, Value: schema.EncodeTexts([]string{"straße"})}))
+		w.start(newLog(w), true, nil)
+		synctest.Wait()
+		wantIDs(t, "the stored form", w.tagged("straße"), []string{id})
+
+		_, err := w.posts.Edit(t.Context(), ann, id, "die #Straße")
+		w.must(err)
+		synctest.Wait()
+		wantIDs(t, "the stored form after an edit", w.tagged("straße"), nil)
+		wantIDs(t, "the current form after an edit", w.tagged("strasse"), []string{id})
+
 		w.must(w.posts.Delete(t.Context(), ann, id))
 		w.bury()
 		if left := w.tells(id); left != nil {

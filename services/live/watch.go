@@ -52,7 +52,7 @@ type news struct {
 	Entries []entry `cbor:"2,keyasint,omitempty"`
 	Now     []byte  `cbor:"3,keyasint,omitempty"`
 	Gap     bool    `cbor:"4,keyasint,omitempty"`
-	// Changes are those of posts of a partition. Other builds may not know them.
+	// Changes are those of posts of a partition.
 	Changes []change `cbor:"5,keyasint,omitempty"`
 }
 

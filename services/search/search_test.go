@@ -32,8 +32,7 @@ type world struct {
 	all            *servicetest.Store
 	texts          *posts.Service
 	names          map[string]string
-	asked          int  // requests to nodes
-	earlier        bool // these are answered as those of the previous build
+	asked          int // requests to nodes
 	blocked, muted map[string]bool
 	cut            error // when blocks are read
 
@@ -192,9 +191,6 @@ func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	if down {
 		<-ctx.Done() // simulates a hanging node
 		return nil, ctx.Err()
-	}
-	if w.earlier {
-		return m.AnswerEarlier(ctx, request)
 	}
 	return m.Answer(ctx, request)
 }
@@ -395,23 +391,6 @@ func TestAPostIsShownOnlyToThoseWhoMaySeeIt(t *testing.T) {
 		w.wants(bob, "secret", "no secret", "secret to followers")
 		w.wants(eve, "secret", "no secret")
 		w.wants(anyone, "secret", "no secret")
-	})
-}
-
-// While a cluster is upgraded, some nodes ask, and some answer, without a word about who
-// the viewer is.
-func TestFollowersFindPostsWhileTheClusterIsUpgraded(t *testing.T) {
-	simulate(t, 2, func(t *testing.T, w *world) {
-		ada, bob := w.signUp("ada", ""), w.signUp("bob", "")
-		w.write(store.Mutation{Key: schema.Following(bob.User, ada.User), Op: store.Put})
-		w.post(ada, "secret to followers", social.Followers)
-		w.settle()
-		w.earlier = true
-		w.wants(bob, "secret", "secret to followers")
-		w.wants(anyone, "secret")
-		if got := w.finds(bob, social.Search{Query: "secret", Author: "@ada"}); len(got) != 1 {
-			t.Errorf("by their author, %q are found", got)
-		}
 	})
 }
 

@@ -23,10 +23,6 @@ const (
 // maxHits bounds the hits and the tags of one answer.
 const maxHits = 500
 
-// maxEverybody bounds the authors whose posts for followers are searched for a peer of the
-// previous build.
-const maxEverybody = 2000
-
 // request asks a node to answer for some partitions.
 type request struct {
 	Step       int               `cbor:"1,keyasint"`
@@ -36,7 +32,6 @@ type request struct {
 	After      *text.Hit         `cbor:"5,keyasint,omitempty"`
 	Limit      int               `cbor:"6,keyasint"`
 	audience
-	everybodys bool // posts for followers of all authors, for a peer that filters them itself
 }
 
 // answer is a node's result. Unanswered lists the partitions that it does not serve or
@@ -50,11 +45,7 @@ type answer struct {
 
 // Answer handles another node's encoded request for a part of a search.
 func (x *Indexer) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
-	return x.handle(ctx, encoded, false)
-}
-
-func (x *Indexer) handle(ctx context.Context, encoded []byte, everybodys bool) ([]byte, error) {
-	r := request{everybodys: everybodys}
+	var r request
 	if err := bounded.Unmarshal(encoded, &r); err != nil {
 		return nil, fmt.Errorf("search: malformed request: %w", err)
 	}
@@ -63,12 +54,6 @@ func (x *Indexer) handle(ctx context.Context, encoded []byte, everybodys bool) (
 		return nil, err
 	}
 	return cbor.Marshal(a)
-}
-
-// AnswerEarlier handles a request of the previous build, which takes the posts for
-// followers of all authors and leaves out itself what the viewer may not see.
-func (x *Indexer) AnswerEarlier(ctx context.Context, encoded []byte) ([]byte, error) {
-	return x.handle(ctx, encoded, true)
 }
 
 // answer searches this node's index.
@@ -121,15 +106,6 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 		Limit: r.Limit, After: r.After, Newest: r.What.Newest,
 		Wanted:  func(id string) bool { return within(id) && r.What.made(id) },
 		Without: texts(r.Without), Following: slices.DeleteFunc(texts(r.Following), func(id string) bool { return !within(id) }),
-	}
-	switch {
-	case !r.everybodys || r.What.Type != social.SearchPosts:
-	case r.What.Author != "":
-		cut.Following = []string{r.What.Author}
-	default:
-		if cut.Following, err = text.Confined(snap, maxEverybody); err != nil {
-			return err
-		}
 	}
 	a.Hits, err = q.Search(ctx, snap, r.Stats, cut)
 	return err

@@ -180,7 +180,7 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.Cut) (s
 	posts := map[string]int{}
 	coverage, err := s.gather(ctx, request{Step: stepFind, What: w}, func(a answer) {
 		for _, t := range a.Tags {
-			if name := social.FoldTag(t.Name); name != "" { // peers of an earlier build fold less
+			if name := social.FoldTag(t.Name); name != "" { // the index keeps stored tags that no longer fold to a hashtag
 				posts[name] += t.Posts
 			}
 		}

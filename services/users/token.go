@@ -29,7 +29,7 @@ const (
 )
 
 // Implicit assertions bind tokens to their use without being part of them. Tokens of apps have their
-// own, so that a release without scopes cannot decrypt one and take it for a log-in.
+// own, so that they cannot pass for log-ins.
 var (
 	implicit    = []byte("grapevine session v1")
 	implicitApp = []byte("grapevine app v1")

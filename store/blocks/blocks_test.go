@@ -369,7 +369,7 @@ func (full) Put(store.BlockID, []byte, uint64) error { return store.ErrNoSpace }
 
 func TestUploadsAreRefusedIfTooFewNodesCanTakeThem(t *testing.T) {
 	inCluster(t, 2, func(c *cluster) {
-		c.net.Join("node-c", p2p.Addrs{}) // of an earlier build
+		c.net.Join("node-c", p2p.Addrs{}) // it has not finished starting
 		c.nodes[1].stop()
 		c.nodes[1].disk = full{c.nodes[1].disk}
 		c.net.Crash("node-b")
@@ -381,8 +381,8 @@ func TestUploadsAreRefusedIfTooFewNodesCanTakeThem(t *testing.T) {
 		c.nodes = append(c.nodes, &member{id: "node-c"})
 		c.set(1, ring.Gone)
 		c.set(2, ring.Active)
-		if _, err := c.nodes[0].Put(c.Context(), []byte("x")); !errors.Is(err, store.ErrEarlierBuild) {
-			c.Errorf("with an earlier build: %v", err)
+		if _, err := c.nodes[0].Put(c.Context(), []byte("x")); !errors.Is(err, store.ErrUnavailable) {
+			c.Errorf("with a node that is starting: %v", err)
 		}
 	})
 }

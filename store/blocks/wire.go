@@ -25,7 +25,7 @@ const maxAsked = 4096
 var wireErrors = map[string]error{
 	"not-found":         store.ErrNotFound,
 	"no-space":          store.ErrNoSpace,
-	p2p.CodeUnsupported: store.ErrEarlierBuild,
+	p2p.CodeUnsupported: store.ErrUnavailable, // the peer is starting
 }
 
 func (s *Store) register() {

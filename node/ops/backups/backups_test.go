@@ -194,7 +194,7 @@ func TestFailuresAreRetriedWithGrowingPausesAndReportedUntilOneSucceeds(t *testi
 	})
 }
 
-// Nodes of earlier builds ask like this.
+// Nodes of the previous release ask like this.
 func TestAWorkerAnswersTheReleasedProtocolForItsOwnCluster(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.start("a", nil)

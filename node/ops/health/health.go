@@ -33,7 +33,7 @@ type View struct {
 	Digest  string    // of its ring view, "" if unknown
 	Sees    []Contact // the other members of the ring
 	// Whole is set for each partition of which the node has a complete copy. It is nil if
-	// the node does not report that, as in earlier versions.
+	// that is unknown.
 	Whole []bool
 }
 

@@ -351,7 +351,7 @@ func TestTheWorstIsSaidFirstAndHowBadItIs(t *testing.T) {
 	}
 }
 
-func TestANodeOfAnEarlierVersionIsNotTakenToLackWhatItDoesNotTell(t *testing.T) {
+func TestWhatAReportOmitsIsNotAProblem(t *testing.T) {
 	t.Parallel()
 	s := cluster(3)
 	s.Nodes[2].Whole, s.Nodes[2].Sees, s.Nodes[2].Digest, s.Nodes[2].Cluster = nil, nil, "", ""

@@ -27,7 +27,7 @@ type indexWait struct {
 	over  atomic.Bool
 }
 
-// askIndexed asks a peer what it has indexed. One of an earlier release can only say what it
+// askIndexed asks a peer what it has indexed. One of the previous release can only say what it
 // has caught up with.
 func (s *Service) askIndexed(ctx context.Context, peer p2p.NodeID) ([]byte, error) {
 	reply, err := s.cfg.Transport.Call(ctx, peer, protoIndexed, nil)

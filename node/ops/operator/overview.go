@@ -36,7 +36,7 @@ const (
 const (
 	wantPartitions byte = 1 << iota
 	wantDigests
-	wantOutline // what everybody may know; earlier builds send more
+	wantOutline // what everybody may know
 )
 
 // Overview implements httpapi.Inspector.
@@ -151,7 +151,7 @@ type report struct {
 	client.NodeReport
 	Cluster string `json:"cluster,omitempty"`
 	Digest  string `json:"ring_digest,omitempty"`
-	Whole   []byte `json:"whole,omitempty"` // a standing; nil from earlier builds
+	Whole   []byte `json:"whole,omitempty"` // a standing
 }
 
 // view returns the input of health.Of.

@@ -75,21 +75,13 @@ func TestNothingIsTracedThatNobodySees(t *testing.T) {
 	}
 }
 
-// between makes node a call node b, with these tracers. Without a tracer, b acts like a
-// build from before this package.
+// between makes node a call node b, with these tracers.
 func between(t *testing.T, a, b *trace.Tracer, ask func(p2p.Transport)) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(simnet.Options{})
 		defer net.Close()
 		from, to := net.Join("a", p2p.Addrs{}).Transport(), net.Join("b", p2p.Addrs{}).Transport()
-		from = trace.Wrap(from, a)
-		if b == nil {
-			to.Handle("node/traced", func(context.Context, p2p.NodeID, []byte) ([]byte, error) {
-				return nil, &p2p.RemoteError{Code: "unsupported"} // as libp2pnet says it
-			})
-		} else {
-			to = trace.Wrap(to, b)
-		}
+		from, to = trace.Wrap(from, a), trace.Wrap(to, b)
 		to.Handle("echo", func(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
 			c, _ := trace.Of(ctx)
 			if string(request) == "fail" {
@@ -125,20 +117,6 @@ func TestTheRequestIdReachesTheLogOfThePeer(t *testing.T) {
 	if got := l.text.String(); strings.Count(got, "request=request-7 protocol=echo from=a") != 2 || !strings.Contains(got, "short and stout") {
 		t.Errorf("logged %s", got)
 	}
-}
-
-func TestAPeerOfAnEarlierBuildIsAskedPlainly(t *testing.T) {
-	t.Parallel()
-	var l logged
-	tracer := l.tracer()
-	between(t, tracer, nil, func(from p2p.Transport) {
-		ctx, _ := tracer.Serve(context.Background(), "", "request-7")
-		for range 2 {
-			if reply, err := from.Call(ctx, "b", "echo", []byte("x")); err != nil || string(reply) != ":x" {
-				t.Errorf("%q, %v", reply, err)
-			}
-		}
-	})
 }
 
 func TestMalformedEnvelopesAreRefused(t *testing.T) {

@@ -2,7 +2,6 @@ package trace
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -11,8 +10,7 @@ import (
 )
 
 // protoTraced carries a call of any protocol in an envelope with its Context. It is used
-// only for traced requests, and only towards peers that serve it: earlier builds get
-// plain calls.
+// only for traced requests.
 const protoTraced = "node/traced"
 
 // transport is a p2p.Transport whose calls carry the Context of their ctx.
@@ -22,18 +20,11 @@ type transport struct {
 
 	mu       sync.RWMutex
 	handlers map[string]p2p.Handler
-	plain    map[p2p.NodeID]time.Time // peers that do not serve protoTraced, since when that is known
 }
-
-// plainFor is how long a peer is assumed not to serve protoTraced.
-const plainFor = time.Minute
 
 // Wrap returns a Transport that traces its calls.
 func Wrap(t p2p.Transport, tracer *Tracer) p2p.Transport {
-	out := &transport{
-		Transport: t, tracer: tracer,
-		handlers: map[string]p2p.Handler{}, plain: map[p2p.NodeID]time.Time{},
-	}
+	out := &transport{Transport: t, tracer: tracer, handlers: map[string]p2p.Handler{}}
 	t.Handle(protoTraced, out.answer)
 	return out
 }
@@ -49,7 +40,7 @@ func (t *transport) Handle(protocol string, h p2p.Handler) {
 // Call implements p2p.Transport.
 func (t *transport) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte) ([]byte, error) {
 	c, ok := Of(ctx)
-	if !ok || to == t.Self() || t.isPlain(to) {
+	if !ok || to == t.Self() {
 		return t.Transport.Call(ctx, to, protocol, request)
 	}
 	_, span := t.tracer.begin(ctx, c, protocol, Client, Attribute{"peer.service", to.Short()})
@@ -58,22 +49,8 @@ func (t *transport) Call(ctx context.Context, to p2p.NodeID, protocol string, re
 		return t.Transport.Call(ctx, to, protocol, request)
 	}
 	reply, err := t.Transport.Call(ctx, to, protoTraced, envelope)
-	var remote *p2p.RemoteError
-	if errors.As(err, &remote) && remote.Code == p2p.CodeUnsupported {
-		t.mu.Lock()
-		t.plain[to] = time.Now()
-		t.mu.Unlock()
-		reply, err = t.Transport.Call(ctx, to, protocol, request)
-	}
 	span.End(protocol, failure(err))
 	return reply, err
-}
-
-func (t *transport) isPlain(peer p2p.NodeID) bool {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	since, ok := t.plain[peer]
-	return ok && time.Since(since) < plainFor
 }
 
 // answer is the handler of protoTraced.

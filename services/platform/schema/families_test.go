@@ -123,17 +123,3 @@ func TestAnUnknownFamilyHasNoConsequences(t *testing.T) {
 		t.Error("something is known of it")
 	}
 }
-
-// These came with replica/write/2, and what that means for earlier builds never changes.
-func TestWhatBuildsBeforeWrite2DoNotKnowStaysTheSame(t *testing.T) {
-	t.Parallel()
-	var recent []store.Family
-	for f := range schema.Kinds() {
-		if schema.WriteVersion(f) == 2 {
-			recent = append(recent, f)
-		}
-	}
-	if want := []store.Family{41, 42, 46, 47, 49, 50, 52}; !slices.Equal(recent, want) {
-		t.Errorf("families that need an owner which knows them: %v, want %v", recent, want)
-	}
-}

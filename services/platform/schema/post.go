@@ -9,7 +9,6 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -93,7 +92,7 @@ func decodeTexts(row crdt.Row, field uint8) ([]string, error) {
 func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	m := store.Mutation{Key: AuthorPost(p.Author, p.ID), Op: store.Put, Value: EncodeAudience(p)}
 	if p.Visibility == social.Public && len(p.Tags) > 0 {
-		m.Fields = append(m.Fields, store.FieldValue{ID: FieldTags, Value: EncodeTexts(text.ListedAs(p.Text, p.Tags))})
+		m.Fields = append(m.Fields, store.FieldValue{ID: FieldTags, Value: EncodeTexts(p.Tags)})
 	}
 	if p.Visibility == social.Unlisted {
 		m.Fields = append(m.Fields, Flag(FieldUnlisted, true))

@@ -34,18 +34,6 @@ func FormerTags(s string) []string {
 	return tags
 }
 
-// ListedAs returns the forms under which a post with a text and these hashtags is listed:
-// theirs and, where it differs, that in which nodes of the first release look for them.
-func ListedAs(s string, tags []string) []string {
-	all := slices.Clone(tags)
-	for _, former := range FormerTags(s) {
-		if slices.Contains(tags, FoldTag(former)) && !slices.Contains(all, former) {
-			all = append(all, former)
-		}
-	}
-	return all
-}
-
 func formerTag(tag string) string {
 	folded := strings.ToLower(norm.NFKC.String(tag))
 	if span(folded, formerTagRune) < len(folded) || !strings.ContainsFunc(folded, unicode.IsLetter) || utf8.RuneCountInString(folded) > MaxTag {

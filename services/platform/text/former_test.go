@@ -57,7 +57,4 @@ func TestAHashtagIsFoundWhereTheFirstReleaseListedIt(t *testing.T) {
 	if got := text.Spellings("no tag"); got != nil {
 		t.Errorf("%q", got)
 	}
-	if got := text.ListedAs("#Straße #wein x#y", text.Tags("#Straße #wein")); !slices.Equal(got, []string{"strasse", "wein", "straße"}) {
-		t.Errorf("listed as %q", got)
-	}
 }

@@ -1,7 +1,5 @@
 package text
 
-import "strings"
-
 // Posts for followers are kept apart from public ones and from those of every other
 // author: their fields have names of their own, and their terms begin with the author's
 // id. So a search reads nothing of a post that its viewer may not see: no posting, no
@@ -51,14 +49,4 @@ func (f forFollowers) Terms(field, prefix string, visit func(string, uint64) boo
 	return f.Snapshot.Terms(confined+field, confinedTerm(f.author, field, prefix), func(term string, n uint64) bool {
 		return visit(term[own:], n)
 	})
-}
-
-// Confined returns up to limit authors who have posts for followers, in a form that
-// Selection.Following takes.
-func Confined(snap Snapshot, limit int) (authors []string, err error) {
-	err = snap.Terms(confined+fieldAuthor, "", func(term string, _ uint64) bool {
-		authors = append(authors, strings.TrimSuffix(term, "\x00"))
-		return len(authors) < limit
-	})
-	return authors, err
 }
