@@ -6,6 +6,8 @@ import (
 	"grapevine/crdt/causal"
 )
 
+// This file reads the counters that early builds could store in a row.
+
 // Cell is one replica's share of a counter: the sum of all that this replica has added
 // under one of the row's births. Nothing writes cells any more. Earlier builds could, so a
 // disk, a backup or a message may have some, and they are kept, merged and passed on. That

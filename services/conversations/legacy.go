@@ -11,6 +11,9 @@ import (
 	"grapevine/store"
 )
 
+// This file reads direct posts that were stored under rules version 1, which wrote no rows for
+// conversations.
+
 // maxEarlier bounds the posts, and the mentions, that are looked through for direct posts.
 const maxEarlier = 1000
 

@@ -11,6 +11,9 @@ import (
 	"grapevine/store"
 )
 
+// This file corrects counts that were stored under rules version 2, which included the actions of
+// silenced and suspended accounts.
+
 // recountRetry is the pause between attempts of Recount.
 const recountRetry = 5 * time.Second
 

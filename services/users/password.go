@@ -9,12 +9,10 @@ import (
 	"fmt"
 	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 
 	"golang.org/x/crypto/argon2"
 	"golang.org/x/crypto/bcrypt"
-	"golang.org/x/text/unicode/norm"
 
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
@@ -119,19 +117,13 @@ func Hash(password string, c Cost) string {
 }
 
 // verify reports whether a password matches a PHC or bcrypt string. An empty string matches none,
-// but takes as long as a wrong password. Earlier builds hashed passwords as they were
-// typed, which is composed or decomposed. It tries all forms, or a right password would overtake
-// parallel wrong ones before they are counted.
+// but takes as long as a wrong password. It tries all of passwordForms, or a right password would
+// overtake parallel wrong ones before they are counted.
 func (h *hasher) verify(ctx context.Context, password, phc string) (ok bool, err error) {
 	if !possible(password) {
 		return false, nil
 	}
-	form := text.Password(password)
-	forms := []string{form, password, norm.NFD.String(password), norm.NFC.String(password)}
-	for i, typed := range forms {
-		if slices.Index(forms, typed) != i {
-			continue
-		}
+	for _, typed := range passwordForms(password) {
 		match, err := h.matches(ctx, typed, phc)
 		if err != nil {
 			return false, err

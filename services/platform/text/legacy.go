@@ -9,8 +9,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Nodes of the first release read texts by simpler rules. What they found in a post stands
-// until its text changes, and they may be in a cluster with this build.
+// This file reads hashtags and mentions by the simpler rules of the first release. The posts that it
+// stored keep them until they are edited.
 
 // FormerTags returns the hashtags that the first release finds in a text, in the form in
 // which it compares them.
