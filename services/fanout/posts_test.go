@@ -162,7 +162,7 @@ func TestAHashtagStoredByTheFirstReleaseIsListedUntilAnEditAndRemovedWithItsPost
 		synctest.Wait()
 		wantIDs(t, "the stored form", w.tagged("straße"), []string{id})
 
-		_, err := w.posts.Edit(t.Context(), ann, id, "die #Straße")
+		_, err := w.posts.Revise(t.Context(), ann, id, social.PostPatch{Text: new("die #Straße")})
 		w.must(err)
 		synctest.Wait()
 		wantIDs(t, "the stored form after an edit", w.tagged("straße"), nil)
