@@ -80,6 +80,9 @@ func (n *Node) isToFound(ctx context.Context) bool {
 	}
 	waiting := 1
 	for _, m := range members {
+		if m.Refused {
+			return false // it may be in a cluster
+		}
 		if m.ID == n.ID() || !m.Alive {
 			continue
 		}

@@ -33,6 +33,9 @@ import (
 // in this node's data directory. The error says what to do.
 var ErrIdentityInUse = swim.ErrIdentityInUse
 
+// ErrClusterTooOld is returned by New if the cluster has nodes from before the previous release.
+var ErrClusterTooOld = swim.ErrClusterTooOld
+
 // Machine is a node with a real disk and a real network.
 type Machine struct {
 	*Node
@@ -241,6 +244,10 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 			member, ok := s.Member(id)
 			return member.Addrs.P2P, ok
 		},
+		Refuses: func(id p2p.NodeID) bool {
+			s := members.Load()
+			return s != nil && s.Refuses(id)
+		},
 	})
 	if err != nil {
 		return fmt.Errorf("--p2p: %w", err)
@@ -274,7 +281,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	m.parts.add("the failure detector", m.leave)
 	usual.save(m.swim.GossipAddr(), log)
 	members.Store(m.swim)
-	// Detect another process with this identity before this one acts under it.
+	// Detect another process with this identity, or a cluster that is too old, before this node acts.
 	if err := m.swim.Meet(ctx); err != nil {
 		return err
 	}

@@ -312,7 +312,7 @@ func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service,
 		Draining: n.draining.Load, Stopping: n.stopping.Load, Heat: n.heat, Indexed: indexed,
 		Version: Version(), Formats: Formats(), Started: n.started, Joins: n.joins, Founds: n.mayFound(), Edge: n.cfg.Edge, Settings: n.cfg.Common(), Admin: n.deps.Admin,
 		History:   n.deps.History,
-		Problems:  n.problems(n.startBackups(metrics)),
+		Problems:  n.withRefusedNodes(n.problems(n.startBackups(metrics))),
 		DigestKey: n.deps.Secret.Key("digests of what is explained"),
 		Now:       n.deps.Now, Log: n.log, Metrics: metrics, Usage: n.deps.Usage,
 	})

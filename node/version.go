@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+	"fmt"
 	"runtime/debug"
 	"slices"
 
@@ -42,4 +44,20 @@ func (n *Node) hasOlderNode() bool {
 		entry, listed := owners.View().Member(m.ID)
 		return listed && entry.State != ring.Gone
 	})
+}
+
+// withRefusedNodes adds a problem for each running node that is too old to be a member.
+func (n *Node) withRefusedNodes(others func() []client.HealthProblem) func() []client.HealthProblem {
+	return func() []client.HealthProblem {
+		problems := others()
+		for _, m := range n.deps.Members.Members() {
+			if m.Refused {
+				problems = append(problems, client.HealthProblem{
+					What: fmt.Sprintf("node %s at %s is too old for this version, and is refused", cmp.Or(m.Name, m.ID.Short()), m.Addrs.Gossip),
+					Do:   p2p.UpgradeAdvice, Severity: client.HealthDegraded,
+				})
+			}
+		}
+		return problems
+	}
 }

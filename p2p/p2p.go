@@ -109,7 +109,12 @@ type Member struct {
 	Edge  bool // it says that it keeps no data
 	// Older means that the node runs the previous release.
 	Older bool
+	// Refused means that the node is running a release before the previous one. It is not Alive.
+	Refused bool
 }
+
+// UpgradeAdvice tells an operator what to do about a Refused member.
+const UpgradeAdvice = "upgrade through the previous release, or stop all nodes and upgrade them together"
 
 // MaxName bounds the name of a node, in bytes.
 const MaxName = 48

@@ -17,6 +17,7 @@ import (
 
 	"grapevine/node"
 	"grapevine/node/config"
+	"grapevine/p2p"
 )
 
 // settings are a node's settings on the command line. Use newSettings to create them.
@@ -85,6 +86,9 @@ func (v *nodeVerb) Run(c *console) error {
 		quiet()
 		fmt.Fprintf(c.err, "grapevine: %v\n", err) // no failure, after which a service would be started again and again
 		return nil
+	}
+	if errors.Is(err, node.ErrClusterTooOld) {
+		return &hinted{fmt.Errorf("starting the node: %w", err), p2p.UpgradeAdvice}
 	}
 	if err != nil {
 		return &hinted{fmt.Errorf("starting the node: %w", err), remedyFor(err, "fix the problem and start it again; --log-level debug shows more")}

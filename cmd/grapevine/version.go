@@ -13,8 +13,8 @@ type versionVerb struct{}
 
 // Help implements kong.HelpProvider.
 func (versionVerb) Help() string {
-	return `Nodes of different versions work together while you upgrade a cluster, node by node; status shows the
-version of each.
+	return `Each release works with the previous one while you upgrade a cluster, node by node; status shows the
+version of each. To upgrade from an older release, stop all nodes and upgrade them together.
 
   grapevine version
   grapevine version -o json | jq .formats.data

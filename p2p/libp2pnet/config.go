@@ -24,6 +24,9 @@ type Config struct {
 	// Addr returns the HOST:PORT at which a peer currently accepts connections. It is
 	// called before each dial and must not block.
 	Addr func(p2p.NodeID) (hostport string, ok bool)
+	// Refuses, if not nil, reports whether a peer must not be connected. SetPeers closes the
+	// connections that such peers already have. It must not block.
+	Refuses func(p2p.NodeID) bool
 	// Log may be nil, which disables logging.
 	Log *slog.Logger
 	// Metrics may be nil. A registerer can serve only one Host.

@@ -33,8 +33,12 @@ func (h *Host) Block(blocked func(p2p.NodeID) bool) {
 }
 
 // keptOut reports whether connections with a peer are currently refused, because it is
-// blocked or banned for its offences.
-func (h *Host) keptOut(id p2p.NodeID) bool { return h.isBlocked(id) || h.offences.banned(id) }
+// blocked, refused by Config.Refuses, or banned for its offences.
+func (h *Host) keptOut(id p2p.NodeID) bool {
+	return h.isBlocked(id) || h.isRefused(id) || h.offences.banned(id)
+}
+
+func (h *Host) isRefused(id p2p.NodeID) bool { return h.cfg.Refuses != nil && h.cfg.Refuses(id) }
 
 func (h *Host) isBlocked(id p2p.NodeID) bool {
 	blocked := h.blocked.Load()

@@ -51,6 +51,11 @@ func (h *Host) SetPeers(ids []p2p.NodeID) {
 	for _, id := range added {
 		h.ResetBackoff(id)
 	}
+	for _, pid := range h.swarm.Peers() {
+		if h.isRefused(nodeID(pid)) {
+			_ = h.swarm.ClosePeer(pid)
+		}
+	}
 	h.wakeKeeper()
 }
 

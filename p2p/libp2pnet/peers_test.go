@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,6 +55,24 @@ func TestBlockCutsBothDirectionsUntilItIsLifted(t *testing.T) {
 	eventually(t, "the cut heals by itself", func() bool {
 		return a.Reachable(b.Self()) && b.Reachable(a.Self())
 	})
+}
+
+func TestARefusedPeerLosesItsConnectionAndGetsNoOther(t *testing.T) {
+	c := newCluster()
+	peer := c.host(t, nil)
+	var refused atomic.Bool
+	c.refuses = func(p2p.NodeID) bool { return refused.Load() }
+	h := c.host(t, nil)
+	h.Handle("echo", echo)
+	if _, err := peer.Call(within(t), h.Self(), "echo", nil); err != nil {
+		t.Fatal(err)
+	}
+	refused.Store(true)
+	h.SetPeers(nil)
+	eventually(t, "the connection closes", func() bool { return !peer.Reachable(h.Self()) })
+	if _, err := peer.Call(within(t), h.Self(), "echo", nil); !errors.Is(err, p2p.ErrUnreachable) {
+		t.Errorf("got %v, want ErrUnreachable", err)
+	}
 }
 
 func TestWantedPeersAreReconnectedAndOthersLetGo(t *testing.T) {

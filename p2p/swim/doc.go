@@ -9,7 +9,8 @@
 // is enough to disturb failure detection by accusing other nodes, which they refute.
 // Messages of members are checked for content that would harm memberlist.
 //
-// If two processes run with one identity, one of them is told to end; see twin.go.
+// If two processes run with one identity, one of them is told to end; see twin.go. Nodes from
+// before the previous release are refused; see release.go.
 //
 // memberlist itself gives up on members that are absent for long, so after a long network
 // split the two halves would never rejoin. This package keeps calling the addresses of

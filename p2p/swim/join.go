@@ -94,7 +94,7 @@ func (s *Swim) absent() (addrs []string, memberAbsent bool) {
 	candidates := map[string]bool{}
 	s.mu.RLock()
 	for _, m := range s.members {
-		if m.Alive {
+		if m.Alive || m.Refused {
 			alive[m.Addrs.Gossip] = true
 		} else {
 			candidates[m.Addrs.Gossip] = true

@@ -146,7 +146,12 @@ func (s *Swim) NotifyUpdate(n *memberlist.Node) { s.learn(n) }
 func (s *Swim) NotifyLeave(n *memberlist.Node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if m := s.members[p2p.NodeID(n.Name)]; m != nil && m.Alive && m.ID != s.cfg.Self && s.judge(m) {
+	switch m := s.members[p2p.NodeID(n.Name)]; {
+	case m == nil || m.ID == s.cfg.Self:
+	case m.Refused:
+		m.Refused = false
+		s.changed()
+	case m.Alive && s.judge(m):
 		select {
 		case s.accusations <- struct{}{}:
 		default:
@@ -187,7 +192,7 @@ func (s *Swim) runAccusations() {
 	}
 }
 
-// learn records a living member. NotifyAlive has accepted its description.
+// learn records a running member. NotifyAlive has accepted its description.
 func (s *Swim) learn(n *memberlist.Node) {
 	id := p2p.NodeID(n.Name)
 	d, err := verifyMeta(n.Meta, s.label, id)
@@ -205,10 +210,14 @@ func (s *Swim) learn(n *memberlist.Node) {
 		old.accused = false // the same process has refuted it
 		return
 	}
-	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: true, Edge: d.edge, Older: d.release < release}
+	known := p2p.Member{ID: id, Name: d.name, Addrs: addrs, Alive: !d.tooOld(), Refused: d.tooOld(), Edge: d.edge, Older: d.release == previousRelease}
 	s.members[id] = &member{Member: known, description: d, meta: string(n.Meta)}
 	s.names[addrs.Gossip] = id
-	s.log.Info("member is alive", "peer", id, "addrs", addrs)
+	if known.Refused {
+		s.log.Warn("refusing a node that is too old for this version; "+p2p.UpgradeAdvice, "peer", id, "addrs", addrs)
+	} else {
+		s.log.Info("member is alive", "peer", id, "addrs", addrs)
+	}
 	s.changed()
 }
 

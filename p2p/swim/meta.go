@@ -19,7 +19,6 @@ import (
 const (
 	metaVersion = 2
 	edgeNode    = 1
-	release     = 4   // raise it with each release
 	maxAddr     = 128 // the longest description fits into memberlist's 512 bytes
 )
 

@@ -46,9 +46,17 @@ const (
 )
 
 // Meet waits until this node has exchanged state with another one, if any answers, and
-// has queried every process that was claimed to run with its identity. It takes at most a
-// second, and returns the result of DisplacedBy.
+// has queried every process that was claimed to run with its identity. It returns the result of
+// DisplacedBy, or ErrClusterTooOld. Unless it meets a node that is too old, it takes at most a second.
 func (s *Swim) Meet(ctx context.Context) error {
+	s.meet(ctx)
+	if err := s.DisplacedBy(); err != nil {
+		return err
+	}
+	return s.checkReleases(ctx)
+}
+
+func (s *Swim) meet(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, meetTimeout)
 	defer cancel()
 	select {
@@ -66,7 +74,6 @@ func (s *Swim) Meet(ctx context.Context) error {
 	case <-s.displaced:
 	case <-ctx.Done():
 	}
-	return s.DisplacedBy()
 }
 
 // Displaced returns a channel that is closed when another process runs with this node's
