@@ -13,16 +13,18 @@ import (
 )
 
 // latestRelease is the commit from which clusters are upgraded to this build, unless -from names another.
-const latestRelease = "6ff370475a17"
+const latestRelease = "76f63e4c24bd"
 
 // upgradeOptions are the flags of the verb upgrade.
 type upgradeOptions struct {
-	from    string
-	between time.Duration
+	from     string
+	between  time.Duration
+	together bool
 }
 
 func upgradeFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.upgrade.from, "from", latestRelease, "build the earlier program from this `commit`")
+	f.BoolVar(&o.upgrade.together, "together", false, "stop all nodes and upgrade them together, which works from any release")
 	f.IntVar(&o.nodes, "n", 3, "number of nodes")
 	f.DurationVar(&o.upgrade.between, "between", 10*time.Second, "how long the load runs with each mix of builds")
 	f.Float64Var(&o.torture.rate, "rate", 60, "user actions per second")
@@ -49,6 +51,6 @@ func upgradeIn(ctx context.Context, o *options, dir, to string) error {
 	fmt.Fprintf(o.stdout, "from %s to %s\n", commit, to)
 	return conclude(o, dir)(torture.Upgrade(ctx, torture.UpgradeConfig{
 		Config: torture.Config{Seed: o.seed, Nodes: o.nodes, Rate: o.torture.rate, Dir: dir, Binary: from, Out: o.stdout},
-		To:     to, Between: o.upgrade.between,
+		To:     to, Between: o.upgrade.between, Together: o.upgrade.together,
 	}))
 }

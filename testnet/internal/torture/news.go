@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -28,7 +27,6 @@ const pairs = 4
 type news struct {
 	expected []expectation
 	unlisted bool // there are such posts
-	refused  int  // acts that were refused, with a reason
 }
 
 // expectation is a result that every node must show a user in the end: an answer that contains
@@ -51,13 +49,10 @@ func (u *upgrade) act(ctx context.Context, later int) (rest []func()) {
 		return nil
 	}
 	all := u.load.nodes.All()
-	n := &novelty{u, ctx, all[later-1], all[len(all)-1], u.Nodes-later < min(copiesKept, u.Nodes)}
+	n := &novelty{u, ctx, all[later-1], all[len(all)-1]}
 	for i := range pairs {
 		ann, ben := fmt.Sprintf("ann_%d_%d", later, i+1), fmt.Sprintf("ben_%d_%d", later, i+1)
-		rest = append(rest, func() { n.both(ann, ben) })
-		if later > 1 { // a file needs two nodes that can keep it
-			rest = append(rest, n.sound(ann+"s_band"), n.sound(ben+"s_band"))
-		}
+		rest = append(rest, func() { n.both(ann, ben) }, n.sound(ann+"s_band"), n.sound(ben+"s_band"))
 	}
 	return rest
 }
@@ -67,9 +62,6 @@ type novelty struct {
 	*upgrade
 	ctx          context.Context
 	ours, theirs *loadgen.Node
-	// told reports whether every partition has an owner with the later build. If all
-	// owners run the earlier one, an act has only the consequences that this build knows.
-	told bool
 }
 
 // guest is a user with a client, whose session continues at any node.
@@ -103,16 +95,14 @@ func (n *novelty) both(ann, ben string) {
 	})
 	notifications := func(ctx context.Context, c *client.Client) (any, error) { return c.Notifications(ctx, social.Cut{}) }
 	if posted {
-		if n.told {
-			n.expect("the notification of the mention", a, post, notifications)
-		}
+		n.expect("the notification of the mention", a, post, notifications)
 		n.expect("the timeline of mentions", a, post, func(ctx context.Context, c *client.Client) (any, error) { return c.Mentions(ctx, social.Cut{}) })
 		if listed {
 			n.expect("the timeline of the list", a, post, func(ctx context.Context, c *client.Client) (any, error) {
 				return c.ListTimeline(ctx, list, social.Cut{})
 			})
 		}
-		if _, ok := n.do(n.theirs, a, "a like", func(c *client.Client) (string, error) { return "", c.Like(n.ctx, post) }); ok && n.told {
+		if _, ok := n.do(n.theirs, a, "a like", func(c *client.Client) (string, error) { return "", c.Like(n.ctx, post) }); ok {
 			n.expect("the notification of the like", b, a.ID, notifications)
 		}
 	}
@@ -178,8 +168,7 @@ func (u *upgrade) keptQuiet(ctx context.Context) {
 	}
 }
 
-// sound lets a new person post a sound. It returns the deletion of that post, at a node that may
-// know no media.
+// sound lets a new person post a sound. It returns the deletion of that post, at another node.
 func (n *novelty) sound(name string) (deletion func()) {
 	who := n.meet(n.ours, name)
 	if who == nil {
@@ -221,24 +210,16 @@ func (n *novelty) meet(at *loadgen.Node, name string) *guest {
 	return &guest{a, name, a.As(at.Client)}
 }
 
-// do lets a guest act at a node, and returns the id of what was created. An error is a
-// fault, unless the node refused because of an earlier build.
+// do lets a guest act at a node, and returns the id of what was created. An error is a fault.
 func (n *novelty) do(at *loadgen.Node, who *guest, what string, act func(*client.Client) (string, error)) (id string, ok bool) {
 	err := loadgen.Insist(n.ctx, patience/2, func() (err error) {
 		id, err = act(who.client.At(at.Base()))
 		return err
 	})
-	var said *client.Problem
-	switch {
-	case err == nil:
-		return id, true
-	case errors.As(err, &said) && strings.Contains(said.Detail, "earlier build"):
-		n.news.refused++
-		n.say("%s is refused: %v", what, err)
-	default:
+	if err != nil {
 		n.fault(at, who.name, what, err)
 	}
-	return "", false
+	return id, err == nil
 }
 
 func (n *novelty) expect(what string, who *guest, text string, look func(context.Context, *client.Client) (any, error)) {
@@ -265,5 +246,5 @@ func (u *upgrade) whole(ctx context.Context) {
 			}
 		}
 	}
-	u.say("checked %d uses of new features on every node of the mixed cluster; %d were rejected", len(u.news.expected), u.news.refused)
+	u.say("checked %d results from before and during the upgrade on every node", len(u.news.expected))
 }

@@ -181,6 +181,12 @@ func (r *rig) kill(index int) error {
 	return r.with(index, r.cluster.Kill)
 }
 
+// stop terminates a node as an operator does.
+func (r *rig) stop(index int) error {
+	r.expect(index, true)
+	return r.with(index, r.cluster.End)
+}
+
 func (r *rig) start(ctx context.Context, index int) error {
 	n, err := r.cluster.Restart(ctx, index)
 	if err != nil {

@@ -15,15 +15,17 @@ import (
 	"grapevine/testnet/internal/people"
 )
 
-// UpgradeConfig configures a rolling upgrade from Config.Binary.
+// UpgradeConfig configures an upgrade from Config.Binary.
 type UpgradeConfig struct {
 	Config
 	To string // the later program
 	// Between is how long the load continues with each mix of builds.
 	Between time.Duration
+	// Together stops all nodes at once instead of one after another.
+	Together bool
 }
 
-// upgrade is a rolling upgrade in progress.
+// upgrade is an upgrade in progress.
 type upgrade struct {
 	*run
 	to      string
@@ -31,9 +33,9 @@ type upgrade struct {
 	news    news
 }
 
-// Upgrade starts a cluster of one build and, under load, restarts one node after another
-// with a later build. Like an operator, it terminates a node only when the cluster
-// reports that it may be restarted. With every mix of builds, all owners must converge
+// Upgrade starts a cluster of one build and, under load, restarts its nodes with a later
+// build: together, or one after another when the cluster reports that this is safe.
+// With every mix of builds, all owners must converge
 // and all answers must match the journal. New features of the later build are used during
 // the upgrade, and their results must be complete at the end. All nodes have ended when
 // Upgrade returns.
@@ -41,8 +43,21 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 	u := &upgrade{run: newRun(cfg.Config), to: cfg.To, between: cfg.Between}
 	u.owing = true
 	u.load.textOnly.Store(true)
+	restart := u.roll
+	if cfg.Together {
+		restart = u.together
+	}
 	return u.perform(ctx, func(ctx context.Context) error {
-		if err := u.roll(ctx); err != nil {
+		if err := u.keepTokens(ctx); err != nil {
+			return fmt.Errorf("torture: tokens of the earlier build: %w", err)
+		}
+		if err := u.mix(ctx, 0); err != nil || !u.report.OK() {
+			return err
+		}
+		if err := u.cluster.Use(u.to); err != nil {
+			return err
+		}
+		if err := restart(ctx); err != nil {
 			return err
 		}
 		return u.listen()
@@ -51,12 +66,6 @@ func Upgrade(ctx context.Context, cfg UpgradeConfig) (*Report, error) {
 
 // roll upgrades the nodes one by one, and checks each mix of builds.
 func (u *upgrade) roll(ctx context.Context) error {
-	if err := u.mix(ctx, 0); err != nil {
-		return err
-	}
-	if err := u.cluster.Use(u.to); err != nil {
-		return err
-	}
 	for index := 1; index <= u.Nodes && u.report.OK(); index++ {
 		if err := u.exchange(ctx, index); err != nil {
 			return fmt.Errorf("torture: upgrade node %d: %w", index, err)
@@ -77,8 +86,7 @@ func (u *upgrade) exchange(ctx context.Context, index int) error {
 		}
 	}
 	u.say("node %d is restarted with the later build", index)
-	u.rig.expect(index, true)
-	if err := u.rig.with(index, u.cluster.End); err != nil {
+	if err := u.rig.stop(index); err != nil {
 		return err
 	}
 	return u.rig.start(ctx, index)
