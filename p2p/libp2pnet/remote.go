@@ -163,13 +163,13 @@ func (h *Host) connect(ctx context.Context, r *remote) error {
 
 // dial returns the attempt in progress, or starts one.
 func (h *Host) dial(r *remote) (*dial, error) {
+	if h.keptOut(r.id) { // before the lock, because Config.Refuses takes locks of its own
+		return nil, fmt.Errorf("%w: banned or blocked", p2p.ErrUnreachable)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.dialling != nil {
 		return r.dialling, nil
-	}
-	if h.keptOut(r.id) {
-		return nil, fmt.Errorf("%w: banned or blocked", p2p.ErrUnreachable)
 	}
 	if time.Now().Before(r.retryAt) {
 		return nil, fmt.Errorf("%w: a recent connection attempt failed", p2p.ErrUnreachable)
