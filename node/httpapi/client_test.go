@@ -317,7 +317,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		"the latest likes and bookmarks": func() error {
 			likes, err1 := c.LatestLiked(ctx, cut)
 			bookmarks, err2 := c.LatestBookmarks(ctx, cut)
-			return got(errors.Join(err1, err2), likes.Next == "like" && bookmarks.Next == "bookmark")
+			return got(errors.Join(err1, err2), likes.Next == cursorOf("/v1/likes", "", "like") && bookmarks.Next == cursorOf("/v1/bookmarks", "", "bookmark"))
 		},
 		"RemoveAvatar": func() error { return c.RemoveAvatar(ctx, "@alice") },
 		"RemoveHeader": func() error { return c.RemoveHeader(ctx, "@alice") },
