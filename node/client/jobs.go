@@ -9,16 +9,6 @@ import (
 	"grapevine/services/social"
 )
 
-// NewJob is the body of POST /v1/queues/{queue}/jobs. Once is sent as its Idempotency-Key.
-type NewJob struct {
-	Payload     json.RawMessage `json:"payload" doc:"Input for the worker: any JSON, up to 60,000 bytes."`
-	RunAt       time.Time       `json:"run_at,omitzero" doc:"When the job is due, up to a year ahead. Defaults to now."`
-	Priority    int             `json:"priority,omitempty" minimum:"-100" maximum:"100" doc:"Among due jobs, higher priorities run first."`
-	MaxAttempts int             `json:"max_attempts,omitempty" minimum:"1" maximum:"100" default:"10" doc:"The job is dead after this many attempts."`
-	Key         string          `json:"key,omitempty" maxLength:"128" doc:"While a job with this key is waiting in the queue, that job is returned and no new one is created."`
-	Once        string          `json:"-"`
-}
-
 // NewJobs is the body of POST /v1/queues/{queue}/batches. Once is sent as its Idempotency-Key;
 // that of each job is ignored.
 type NewJobs struct {

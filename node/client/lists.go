@@ -7,13 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// NewList is the body of POST /v1/lists and of PATCH /v1/lists/{id}. Key is sent as
-// the Idempotency-Key of the former.
-type NewList struct {
-	Title string `json:"title" minLength:"1" maxLength:"100"`
-	Key   string `json:"-"`
-}
-
 // CreateList makes a list of accounts.
 func (c *Client) CreateList(ctx context.Context, in NewList) (out social.List, err error) {
 	return out, c.call(ctx, "POST", "/v1/lists", in, &out, HeaderIdempotency, in.Key)

@@ -20,13 +20,8 @@ type ReadUpTo struct {
 	UpTo string `json:"up_to" minLength:"1" maxLength:"64" doc:"The ID of a notification."`
 }
 
-// NewMessage is the body of POST /v1/notifications. Key is sent as its
-// Idempotency-Key.
-type NewMessage struct {
-	Channel string `json:"channel" minLength:"1" maxLength:"64" doc:"1 to 64 characters of a-z, 0-9, period, - and _."`
-	Message string `json:"message" minLength:"1" maxLength:"4096" doc:"At most 4096 bytes."`
-	Key     string `json:"-"`
-}
+// NewMessage is the body of POST /v1/notifications. Key is sent as its Idempotency-Key.
+type NewMessage social.NewChannelMessage
 
 // Notifications lists the notifications of the client's account, newest first. Related
 // ones are grouped.

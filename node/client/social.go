@@ -11,18 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// SignUp is the body of POST /v1/users. Key, when not empty, is sent as the
-// Idempotency-Key.
-type SignUp struct {
-	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"ASCII letters, digits and _. It is converted to lower case and trimmed. Names that look official, such as admin, or have a special meaning, such as me, are reserved."`
-	Password    string `json:"password" minLength:"8" maxLength:"256"`
-	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
-	Bio         string `json:"bio,omitempty" maxLength:"500"`
-	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
-	Key         string `json:"-"`
-	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`
-	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join. Shown to moderators if sign-ups need approval."`
-}
+// SignUp is the body of POST /v1/users. Key, when not empty, is sent as the Idempotency-Key.
+type SignUp social.NewUser
 
 // SignedUp is the reply of POST /v1/users: the new account, logged in.
 type SignedUp struct {
@@ -34,21 +24,6 @@ type SignedUp struct {
 type Token struct {
 	Token     string    `json:"token" doc:"Send it as Authorization: Bearer TOKEN, to any node."`
 	ExpiresAt time.Time `json:"expires_at"`
-}
-
-// UserPatch is the body of PATCH /v1/users/{user}. Fields left out stay as they
-// are.
-type UserPatch struct {
-	Username    *string `json:"username,omitempty" minLength:"1" maxLength:"32" doc:"A new username, under the same rules as at sign-up."`
-	DisplayName *string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
-	Bio         *string `json:"bio,omitempty" maxLength:"500"`
-	Avatar      *string `json:"avatar,omitempty" maxLength:"500" doc:"An https URL, or the ID of an image stored elsewhere (letters, digits and . _ ~ -). Empty for none."`
-	Header      *string `json:"header,omitempty" maxLength:"500" doc:"The profile's header image. The same rules apply as for avatar."`
-
-	Fields *[]social.ProfileField `json:"fields,omitempty" maxItems:"4" nullable:"false" doc:"Extra profile fields, such as a website or pronouns. They replace all existing fields."`
-
-	Locked       *bool `json:"locked,omitempty" doc:"Whether new followers need your approval. Your public posts stay public. Unlocking approves all pending requests."`
-	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether your account and posts are excluded from search."`
 }
 
 // Account is the reply for a single account, with more fields than in lists. Notices are
@@ -71,25 +46,8 @@ type NewPassword struct {
 	New     string `json:"new_password" minLength:"8" maxLength:"256"`
 }
 
-// NewPost is the body of POST /v1/posts. Key, when not empty, is sent as the
-// Idempotency-Key.
-type NewPost struct {
-	Text       string            `json:"text,omitempty" maxLength:"5000" doc:"Optional if the post has media."`
-	ReplyTo    string            `json:"reply_to,omitempty" maxLength:"26" doc:"The ID of the post that this is a reply to."`
-	Visibility social.Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to your default visibility or, for a reply, to its parent's if that is narrower. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
-	Media      []string          `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"Upload IDs from POST /v1/media: up to four images, or one video or audio file."`
-	Key        string            `json:"-"`
-
-	ContentWarning string          `json:"content_warning,omitempty" maxLength:"500" doc:"A warning shown in place of the post until the reader expands it."`
-	Sensitive      bool            `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies."`
-	Poll           *social.NewPoll `json:"poll,omitempty"`
-	Quote          string          `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, or an unlisted one if this post is not public."`
-	To             []string        `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct or followers-only post, each an ID or @name. They never change. A followers-only post is for them and your followers. A direct post is only for them; if this is omitted, it is for the mentioned accounts and the participants of the direct post that it replies to."`
-	ToMentions     bool            `json:"to_mentions,omitempty" doc:"Adds the accounts that the text mentions to the recipients of a direct or followers-only post."`
-	Language       string          `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
-}
-
-// PostPatch is the body of PATCH /v1/posts/{id}.
+// PostPatch is the body of PATCH /v1/posts/{id}. It cannot be social.PostPatch: both types are
+// public, and Text is a pointer only there.
 type PostPatch struct {
 	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"5000" doc:"If omitted, the text is unchanged."`
 	Media *[]string `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The complete new list of media, with the same rules as for a new post. Media that you remove is deleted."`

@@ -16,6 +16,7 @@ type (
 	Cut = social.Cut
 
 	User             = social.User
+	UserPatch        = social.UserPatch
 	ProfileField     = social.ProfileField
 	Notice           = social.Notice
 	Session          = social.Session
@@ -28,6 +29,7 @@ type (
 	Suggestion       = social.Suggestion
 	SuggestionCause  = social.SuggestionCause
 	List             = social.List
+	NewList          = social.NewList
 
 	ContentFilter      = social.ContentFilter
 	NewContentFilter   = social.NewContentFilter
@@ -42,6 +44,7 @@ type (
 	Markers            = social.Markers
 
 	Post        = social.Post
+	NewPost     = social.NewPost
 	PostCounts  = social.PostCounts
 	PostViewer  = social.PostViewer
 	PostVersion = social.PostVersion
@@ -82,6 +85,7 @@ type (
 	ChannelMessage          = social.ChannelMessage
 
 	Webhook         = social.Webhook
+	NewWebhook      = social.NewWebhook
 	AccessKey       = social.AccessKey
 	WebhookPatch    = social.WebhookPatch
 	WebhookDelivery = social.WebhookDelivery
@@ -91,6 +95,7 @@ type (
 	KeyRevocation     = social.KeyRevocation
 
 	Job           = social.Job
+	NewJob        = social.NewJob
 	JobError      = social.JobError
 	JobState      = social.JobState
 	WorkerToken   = social.WorkerToken

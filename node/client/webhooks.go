@@ -7,14 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// NewWebhook is the body of POST /v1/webhooks. Key is sent as its Idempotency-Key.
-type NewWebhook struct {
-	URL         string   `json:"url" minLength:"1" maxLength:"2048" doc:"An http or https URL of a public host, unless the operator set webhook-allow-private. No user, password or fragment."`
-	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (mention, reply, like, repost, follow, friend_request, friend_accept, follow_request), * for all of them, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but not friend or follow requests."`
-	Description string   `json:"description,omitempty" maxLength:"200"`
-	Key         string   `json:"-"`
-}
-
 // CreateWebhook registers a webhook. The reply has its secret, which is never shown
 // again.
 func (c *Client) CreateWebhook(ctx context.Context, in NewWebhook) (out social.Webhook, err error) {

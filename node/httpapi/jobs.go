@@ -104,9 +104,10 @@ func (a *api) jobRoutes() {
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		OnceInput
-		Body client.NewJob
+		Body social.NewJob
 	}) (*addJobReply, error) {
-		j, err := a.Jobs.Add(ctx, viewer(ctx), newJob(in.Queue, in.Once, in.Body))
+		in.Body.Queue, in.Body.Once = in.Queue, in.Once
+		j, err := a.Jobs.Add(ctx, viewer(ctx), in.Body)
 		return &addJobReply{jobURL(j), j}, err
 	})
 	register(a, account, huma.Operation{
@@ -118,9 +119,9 @@ func (a *api) jobRoutes() {
 		OnceInput
 		Body client.NewJobs
 	}) (*pageReply[social.Job], error) {
-		jobs := make([]social.NewJob, len(in.Body.Jobs))
-		for i, j := range in.Body.Jobs {
-			jobs[i] = newJob(in.Queue, in.Once, j)
+		jobs := in.Body.Jobs
+		for i := range jobs {
+			jobs[i].Queue, jobs[i].Once = in.Queue, in.Once
 		}
 		return whole(a.Jobs.AddBatch(ctx, viewer(ctx), in.Queue, in.Once, jobs))
 	})
@@ -331,10 +332,6 @@ func (a *api) workerTokenRoutes() {
 }
 
 type scheduleReply struct{ Body social.JobSchedule }
-
-func newJob(queue, once string, in client.NewJob) social.NewJob {
-	return social.NewJob{Queue: queue, Payload: in.Payload, RunAt: in.RunAt, Priority: in.Priority, MaxAttempts: in.MaxAttempts, Key: in.Key, Once: once}
-}
 
 func jobURL(j social.Job) string { return "/v1/jobs/" + j.ID }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
@@ -49,9 +48,10 @@ func (a *api) listRoutes() {
 		Description: "An account can have at most 100 lists (409).",
 	}, func(ctx context.Context, in *struct {
 		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original list. Keys are kept for at least two days."`
-		Body client.NewList
+		Body social.NewList
 	}) (*createListReply, error) {
-		l, err := a.Lists.Create(ctx, viewer(ctx), social.NewList{Title: in.Body.Title, Key: in.Key})
+		in.Body.Key = in.Key
+		l, err := a.Lists.Create(ctx, viewer(ctx), in.Body)
 		return &createListReply{"/v1/lists/" + l.ID, l}, err
 	})
 	register(a, account, huma.Operation{
@@ -72,7 +72,7 @@ func (a *api) listRoutes() {
 		Summary: "Rename one of your lists",
 	}, func(ctx context.Context, in *struct {
 		ListInput
-		Body client.NewList
+		Body social.NewList
 	}) (*listReply, error) {
 		l, err := a.Lists.Rename(ctx, viewer(ctx), in.ID, in.Body.Title)
 		return &listReply{l}, err

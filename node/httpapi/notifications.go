@@ -156,8 +156,7 @@ func (a *api) publish(ctx context.Context, in *struct {
 	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original message. Keys are kept for at least two days."`
 	Body client.NewMessage
 }) (*publishedReply, error) {
-	m, err := a.Publishing.Message(ctx, viewer(ctx), social.NewChannelMessage{
-		Channel: in.Body.Channel, Message: in.Body.Message, Key: in.Key,
-	})
+	in.Body.Key = in.Key
+	m, err := a.Publishing.Message(ctx, viewer(ctx), social.NewChannelMessage(in.Body))
 	return &publishedReply{m}, err
 }

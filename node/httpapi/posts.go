@@ -71,8 +71,8 @@ type createPostReply struct {
 
 // NewPost is the body of POST /v1/posts. The client has one method for now, and one for later.
 type NewPost struct {
-	client.NewPost
-	// These replace the client's, to tell an omitted member from false or empty.
+	social.NewPost
+	// These replace the embedded fields, to tell an omitted member from false or empty.
 	Sensitive *bool      `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies. A post with media and a content warning is always sensitive."`
 	Language  *string    `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR, or empty for none. If omitted, your default applies."`
 	PublishAt *time.Time `json:"publish_at,omitempty" doc:"When to publish the post, up to a year ahead. Defaults to now."`
@@ -94,10 +94,8 @@ func (in *NewPostInput) Resolve(huma.Context) []error {
 
 func (a *api) createPost(ctx context.Context, in *NewPostInput) (*createPostReply, error) {
 	b := in.Body
-	n := social.NewPost{
-		Text: b.Text, ReplyTo: b.ReplyTo, Visibility: b.Visibility, Media: b.Media, Key: in.Key, ContentWarning: b.ContentWarning,
-		Poll: b.Poll, Quote: b.Quote, To: b.To, ToMentions: b.ToMentions, Host: hostOf(ctx),
-	}
+	n := b.NewPost
+	n.Key, n.Host = in.Key, hostOf(ctx)
 	if b.Sensitive != nil {
 		n.Sensitive, n.NotSensitive = *b.Sensitive, !*b.Sensitive
 	}

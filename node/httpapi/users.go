@@ -118,10 +118,8 @@ func (a *api) signUp(ctx context.Context, in *struct {
 	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any secret string you choose. Repeating a request with the same key, username and password, on any node, logs in to the original account."`
 	Body client.SignUp
 }) (*signUpReply, error) {
-	s, err := a.Users.Create(ctx, social.NewUser{
-		Username: in.Body.Username, Password: in.Body.Password, Invite: in.Body.Invite, Reason: in.Body.Reason,
-		DisplayName: in.Body.DisplayName, Bio: in.Body.Bio, Device: deviceOf(ctx, in.Body.Device), Key: in.Key,
-	})
+	in.Body.Key, in.Body.Device = in.Key, deviceOf(ctx, in.Body.Device)
+	s, err := a.Users.Create(ctx, social.NewUser(in.Body))
 	if err != nil {
 		return nil, err
 	}
@@ -133,9 +131,9 @@ func (a *api) signUp(ctx context.Context, in *struct {
 
 func (a *api) updateUser(ctx context.Context, in *struct {
 	UserInput
-	Body client.UserPatch
+	Body social.UserPatch
 }) (*userReply, error) {
-	u, err := a.Users.Update(ctx, viewer(ctx), in.User, social.UserPatch(in.Body))
+	u, err := a.Users.Update(ctx, viewer(ctx), in.User, in.Body)
 	return &userReply{u}, err
 }
 

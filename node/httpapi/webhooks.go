@@ -6,7 +6,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
 	"grapevine/services/social"
 )
 
@@ -60,11 +59,10 @@ func (a *api) webhookRoutes() {
 		Description: webhookHelp + " The secret is shown only in this response. An account can have at most 10 webhooks (409).",
 	}, func(ctx context.Context, in *struct {
 		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original webhook and its secret. Keys are kept for at least two days."`
-		Body client.NewWebhook
+		Body social.NewWebhook
 	}) (*createWebhookReply, error) {
-		w, err := a.Webhooks.Create(ctx, viewer(ctx), social.NewWebhook{
-			URL: in.Body.URL, Events: in.Body.Events, Description: in.Body.Description, Key: in.Key,
-		})
+		in.Body.Key = in.Key
+		w, err := a.Webhooks.Create(ctx, viewer(ctx), in.Body)
 		return &createWebhookReply{"/v1/webhooks/" + w.ID, w}, err
 	})
 	register(a, keeper, huma.Operation{

@@ -2,9 +2,7 @@ package moderation
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	"grapevine/services/platform/schema"
@@ -33,7 +31,7 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	if err != nil {
 		return social.Job{}, err
 	}
-	job, err := s.Jobs.Order(ctx, who, social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key, Payload: schema.Document(n)}, n.Media)
+	job, err := s.Jobs.Order(ctx, who, social.NewJob{Queue: social.HeldQueue, RunAt: s.Now().Add(heldFor), Once: n.Key, Payload: schema.Document(schema.PendingPost(n))}, n.Media)
 	if err != nil {
 		return job, err
 	}
@@ -64,10 +62,11 @@ func (s *Service) release(ctx context.Context, r social.Report) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	n := social.NewPost{Key: "\x00" + job.ID} // no client can send it
-	if err := json.Unmarshal(job.Payload, &n); err != nil {
-		return "", fmt.Errorf("job %s: %w", job.ID, err)
+	n, err := schema.DecodePendingPost(job.ID, job.Payload)
+	if err != nil {
+		return "", err
 	}
+	n.Key = "\x00" + job.ID // no client can send it
 	p, err := s.Posts.Approve(ctx, author, n)
 	return p.ID, err
 }

@@ -2,7 +2,6 @@ package publishing_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -70,11 +69,11 @@ func (w *world) Vet(_ context.Context, p social.Post, _ bool) error {
 
 func (w *world) Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error) {
 	n, err := w.posts.Check(ctx, who, n, at)
-	return social.Job{Payload: schema.Document(n)}, err
+	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, err
 }
 
 func (w *world) Hold(_ context.Context, _ social.Identity, n social.NewPost) (social.Job, error) {
-	return social.Job{Payload: schema.Document(n)}, nil
+	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, nil
 }
 
 func (w *world) Report(context.Context, social.Identity, social.NewReport) (social.Report, error) {
@@ -227,8 +226,7 @@ func TestAPostThatWaitsKeepsTheAudienceThatItHadWhenItWasWritten(t *testing.T) {
 	w.setDefaults("ann", social.PostingDefaultsPatch{Visibility: new(social.Public)})
 	must(w.users.Update(t.Context(), w.who["bob"], w.who["bob"].User, social.UserPatch{Username: new("robert")}))
 	for _, c := range cases {
-		var n social.NewPost
-		must(0, json.Unmarshal(c.job.Payload, &n))
+		n := must(schema.DecodePendingPost(c.job.ID, c.job.Payload))
 		w.reaches(must(w.posts.Approve(t.Context(), ann, n)), c.want)
 	}
 

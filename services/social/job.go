@@ -96,13 +96,13 @@ type JobSchedule struct {
 // NewJob is the input for a job. Zero values mean the defaults. Once, when not empty, is the
 // client's Idempotency-Key.
 type NewJob struct {
-	Queue       string
-	Payload     json.RawMessage
-	RunAt       time.Time
-	Priority    int
-	MaxAttempts int
-	Key         string
-	Once        string
+	Queue       string          `json:"-"` // set by the node, from the path
+	Payload     json.RawMessage `json:"payload" doc:"Input for the worker: any JSON, up to 60,000 bytes."`
+	RunAt       time.Time       `json:"run_at,omitzero" doc:"When the job is due, up to a year ahead. Defaults to now."`
+	Priority    int             `json:"priority,omitempty" minimum:"-100" maximum:"100" doc:"Among due jobs, higher priorities run first."`
+	MaxAttempts int             `json:"max_attempts,omitempty" minimum:"1" maximum:"100" default:"10" doc:"The job is dead after this many attempts."`
+	Key         string          `json:"key,omitempty" maxLength:"128" doc:"While a job with this key is waiting in the queue, that job is returned and no new one is created."`
+	Once        string          `json:"-"`
 }
 
 // The queues of an account whose jobs the cluster does itself.

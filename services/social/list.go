@@ -10,11 +10,11 @@ type List struct {
 	CreatedAt time.Time `json:"created_at"`
 }
 
-// NewList is the input for making a list. Key, when not empty, is the client's
-// Idempotency-Key.
+// NewList is the input for making a list, and the body of POST /v1/lists and PATCH /v1/lists/{id}.
+// Key, when not empty, is the Idempotency-Key of the POST.
 type NewList struct {
-	Title string
-	Key   string
+	Title string `json:"title" minLength:"1" maxLength:"100"`
+	Key   string `json:"-"`
 }
 
 // Bounds of lists. Concurrent requests can exceed those on numbers.

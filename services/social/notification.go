@@ -189,9 +189,9 @@ func SplitChannel(name string) (owner, id string, private bool) {
 // NewChannelMessage is the input for publishing. Key, when not empty, is the client's
 // Idempotency-Key: publishing again with the same key returns the first message.
 type NewChannelMessage struct {
-	Channel string
-	Message string
-	Key     string
+	Channel string `json:"channel" minLength:"1" maxLength:"64" doc:"1 to 64 characters of a-z, 0-9, period, - and _."`
+	Message string `json:"message" minLength:"1" maxLength:"4096" doc:"At most 4096 bytes."`
+	Key     string `json:"-"`
 }
 
 // Bounds of notifications and channels.

@@ -74,26 +74,24 @@ func (p Post) Recipients() []string {
 	return p.To
 }
 
-// NewPost is the input for posting. Key, when not empty, is the client's Idempotency-Key:
-// posting again with the same key returns the first post.
+// NewPost is the input for posting, and the body of POST /v1/posts. Key, when not empty, is the
+// Idempotency-Key: posting again with the same key returns the first post.
 type NewPost struct {
-	Text       string     `json:"text,omitempty"`
-	ReplyTo    string     `json:"reply_to,omitempty"`
-	Visibility Visibility `json:"visibility,omitempty"` // when empty, the narrower of Default and that of the parent
-	Media      []string   `json:"media,omitempty"`      // ids of what the author uploaded: up to MaxPictures pictures, or one video or sound
+	Text       string     `json:"text,omitempty" maxLength:"5000" doc:"Optional if the post has media."`
+	ReplyTo    string     `json:"reply_to,omitempty" maxLength:"26" doc:"The ID of the post that this is a reply to."`
+	Visibility Visibility `json:"visibility,omitempty" enum:"public,unlisted,followers,direct" doc:"Defaults to your default visibility or, for a reply, to its parent's if that is narrower. An unlisted post can be read by anyone, but is left out of the public and hashtag timelines, search and trends."`
+	Media      []string   `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"Upload IDs from POST /v1/media: up to four images, or one video or audio file."`
 	Key        string     `json:"-"`
 
-	ContentWarning string   `json:"content_warning,omitempty"`
-	Sensitive      bool     `json:"sensitive,omitempty"`
+	ContentWarning string   `json:"content_warning,omitempty" maxLength:"500" doc:"A warning shown in place of the post until the reader expands it."`
+	Sensitive      bool     `json:"sensitive,omitempty" doc:"Whether the post is hidden until the reader reveals it. If omitted, your default applies."`
 	Poll           *NewPoll `json:"poll,omitempty"`
-	Quote          string   `json:"quote,omitempty"`
-	// To names the recipients of a direct or followers-only post, by id or @name. If it is nil, those of
-	// a direct post are whom the text mentions, and the people of the direct post that it replies to.
-	To []string `json:"to,omitzero"`
-	// ToMentions adds those whom the text mentions to the recipients. An open post has none.
-	ToMentions bool `json:"to_mentions,omitempty"`
-	// Language is a BCP 47 tag, or empty if the author gives none.
-	Language string `json:"language,omitempty"`
+	Quote          string   `json:"quote,omitempty" maxLength:"26" doc:"The ID of a post to show below this one: a public post, or an unlisted one if this post is not public."`
+	To             []string `json:"to,omitzero" minItems:"1" maxItems:"20" nullable:"false" doc:"The recipients of a direct or followers-only post, each an ID or @name. They never change. A followers-only post is for them and your followers. A direct post is only for them; if this is omitted, it is for the mentioned accounts and the participants of the direct post that it replies to."`
+	ToMentions     bool     `json:"to_mentions,omitempty" doc:"Adds the accounts that the text mentions to the recipients of a direct or followers-only post."`
+	Language       string   `json:"language,omitempty" maxLength:"35" doc:"The language of the text, as a BCP 47 tag such as en or pt-BR."`
+
+	// The node sets the remaining fields. They are not part of a request.
 
 	// NotSensitive and NoLanguage say that the author chose so, whatever the account's defaults.
 	NotSensitive bool `json:"-"`
@@ -103,9 +101,9 @@ type NewPost struct {
 	Default        Visibility `json:"-"`
 	DefaultUnknown bool       `json:"-"`
 	// Host is the host at which the author reached the cluster, so that @name@host is a mention.
-	Host string `json:"host,omitempty"`
+	Host string `json:"-"`
 	// Names has the ids of the accounts that the text mentioned when the post was scheduled or held.
-	Names map[string]string `json:"names,omitempty"`
+	Names map[string]string `json:"-"`
 }
 
 // PostingDefaults are the settings that an account's new posts get unless they have their own.

@@ -34,29 +34,30 @@ type ProfileField struct {
 
 // NewUser is the input for signing up.
 type NewUser struct {
-	Username    string
-	Password    string
-	DisplayName string // the username when empty
-	Bio         string
-	Device      string // names the log-in that comes with the account
-	Invite      string // the code of an invitation
-	Reason      string // for moderators who approve sign-ups
+	Username    string `json:"username" minLength:"1" maxLength:"32" doc:"ASCII letters, digits and _. It is converted to lower case and trimmed. Names that look official, such as admin, or have a special meaning, such as me, are reserved."`
+	Password    string `json:"password" minLength:"8" maxLength:"256"`
+	DisplayName string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
+	Bio         string `json:"bio,omitempty" maxLength:"500"`
+	Device      string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
+	Invite      string `json:"invite,omitempty" maxLength:"64" doc:"An invitation code, if the community requires one."`
+	Reason      string `json:"reason,omitempty" maxLength:"500" doc:"Why you want to join. Shown to moderators if sign-ups need approval."`
 	// Key makes the sign-up safe to repeat: the same key and password lead to the same
 	// account. It has at most MaxKey bytes; empty means none.
-	Key string
+	Key string `json:"-"`
 }
 
-// UserPatch changes the fields that are not nil.
+// UserPatch changes the fields that are not nil. It is the body of PATCH /v1/users/{user}.
 type UserPatch struct {
-	Username    *string
-	DisplayName *string
-	Bio         *string
-	Avatar      *string         // none when empty
-	Header      *string         // none when empty
-	Fields      *[]ProfileField // replaces them all
+	Username    *string `json:"username,omitempty" minLength:"1" maxLength:"32" doc:"A new username, under the same rules as at sign-up."`
+	DisplayName *string `json:"display_name,omitempty" maxLength:"64" doc:"Defaults to the username."`
+	Bio         *string `json:"bio,omitempty" maxLength:"500"`
+	Avatar      *string `json:"avatar,omitempty" maxLength:"500" doc:"An https URL, or the ID of an image stored elsewhere (letters, digits and . _ ~ -). Empty for none."`
+	Header      *string `json:"header,omitempty" maxLength:"500" doc:"The profile's header image. The same rules apply as for avatar."`
 
-	Locked       *bool
-	Unsearchable *bool
+	Fields *[]ProfileField `json:"fields,omitempty" maxItems:"4" nullable:"false" doc:"Extra profile fields, such as a website or pronouns. They replace all existing fields."`
+
+	Locked       *bool `json:"locked,omitempty" doc:"Whether new followers need your approval. Your public posts stay public. Unlocking approves all pending requests."`
+	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether your account and posts are excluded from search."`
 }
 
 // Notice tells an account's owner what the system or a moderator did to the account.

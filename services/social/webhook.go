@@ -56,10 +56,10 @@ const (
 // NewWebhook is the input for registering a webhook. Key, when not empty, is the client's
 // Idempotency-Key: registering again with the same key returns the first webhook.
 type NewWebhook struct {
-	URL         string
-	Events      []string
-	Description string
-	Key         string
+	URL         string   `json:"url" minLength:"1" maxLength:"2048" doc:"An http or https URL of a public host, unless the operator set webhook-allow-private. No user, password or fragment."`
+	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (mention, reply, like, repost, follow, friend_request, friend_accept, follow_request), * for all of them, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but not friend or follow requests."`
+	Description string   `json:"description,omitempty" maxLength:"200"`
+	Key         string   `json:"-"`
 }
 
 // WebhookPatch changes the fields that are not nil.

@@ -62,7 +62,7 @@ func (s *Service) Schedule(ctx context.Context, who social.Identity, n social.Ne
 		}
 		return social.Job{}, err
 	}
-	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, checked, checked.Media...)
+	return s.order(ctx, who, social.NewJob{Queue: social.PostsQueue, RunAt: at, Once: n.Key}, schema.PendingPost(checked), checked.Media...)
 }
 
 // ScheduledPost returns the post that a job of Schedule will publish. It fails with NotFound for any other
@@ -71,10 +71,7 @@ func ScheduledPost(job social.Job) (n social.NewPost, err error) {
 	if job.Queue != social.PostsQueue || job.State != social.JobWaiting || job.RunAt == nil {
 		return n, social.Errorf(social.NotFound, "you have no scheduled post %q", job.ID)
 	}
-	if err := json.Unmarshal(job.Payload, &n); err != nil {
-		return n, fmt.Errorf("job %s: %w", job.ID, err)
-	}
-	return n, nil
+	return schema.DecodePendingPost(job.ID, job.Payload)
 }
 
 // Reschedule moves a scheduled post to another time. Its poll still ends when it would have.
@@ -113,10 +110,11 @@ func (s *Service) checkPost(ctx context.Context, who social.Identity, n social.N
 
 // Publish does a job of Schedule.
 func (s *Service) Publish(ctx context.Context, who social.Identity, job social.LeasedJob) (any, error) {
-	d := social.NewPost{Key: "\x00" + job.ID} // no client can send it; a second attempt finds the post of the first
-	if err := json.Unmarshal(job.Payload, &d); err != nil {
-		return nil, fmt.Errorf("job %s: %w", job.ID, err)
+	d, err := schema.DecodePendingPost(job.ID, job.Payload)
+	if err != nil {
+		return nil, err
 	}
+	d.Key = "\x00" + job.ID // no client can send it; a second attempt finds the post of the first
 	p, err := s.Posts.Create(ctx, who, d)
 	if errors.Is(err, social.ErrReview) {
 		held, err := s.Hold(ctx, who, d)

@@ -1,0 +1,28 @@
+package schema
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"grapevine/services/social"
+)
+
+// pendingPost is a new post with the fields that the node sets and must remember.
+type pendingPost struct {
+	social.NewPost
+	Host  string            `json:"host,omitempty"`
+	Names map[string]string `json:"names,omitempty"`
+}
+
+// PendingPost returns the payload of a job that keeps a scheduled or held post, to be encoded as JSON.
+func PendingPost(n social.NewPost) any { return pendingPost{n, n.Host, n.Names} }
+
+// DecodePendingPost reads the payload of such a job.
+func DecodePendingPost(jobID string, payload []byte) (social.NewPost, error) {
+	var p pendingPost
+	if err := json.Unmarshal(payload, &p); err != nil {
+		return social.NewPost{}, fmt.Errorf("job %s: %w", jobID, err)
+	}
+	p.NewPost.Host, p.NewPost.Names = p.Host, p.Names
+	return p.NewPost, nil
+}
