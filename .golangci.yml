@@ -52,7 +52,7 @@ linters:
       - text: exported const \w+ should have comment
         linters: [revive]
       # An alias has the comment of its type.
-      - source: = (social|store|text)\.\w+$
+      - source: = (apitypes|social|store|text)\.\w+$
         text: should have comment
         linters: [revive]
       # What was only read is closed without a word; errcheck knows no pattern, and

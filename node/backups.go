@@ -3,7 +3,7 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/backups"
 	"grapevine/node/ops/operator"
 )
@@ -13,10 +13,10 @@ func (n *Node) backups() operator.Backups { return operator.Backups{Store: n.sto
 
 // startBackups gives other nodes what they back up and, if there is a depot, takes part in
 // scheduled backups. It returns what is wrong with these.
-func (n *Node) startBackups(metrics prometheus.Registerer) (problems func() []client.HealthProblem) {
+func (n *Node) startBackups(metrics prometheus.Registerer) (problems func() []apitypes.HealthProblem) {
 	gatherer := operator.NewGatherer(n.backups(), !n.cfg.BackupWithoutFiles, n.deps.Transport, n.deps.Members, n.deps.Now)
 	if n.deps.Depot == nil {
-		return func() []client.HealthProblem { return nil }
+		return func() []apitypes.HealthProblem { return nil }
 	}
 	worker := backups.New(backups.Config{
 		Depot: n.deps.Depot, Place: n.cfg.BackupTo, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep,

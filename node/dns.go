@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/dns"
 )
 
@@ -24,8 +24,8 @@ func (n *Node) healthy() []dns.Node {
 }
 
 // endpoint returns the address of a member's API, and false if it has no IP address.
-func endpoint(m client.Member) (dns.Node, bool) {
-	scheme, hostPort, _ := strings.Cut(client.URL(m.HTTP), "://")
+func endpoint(m apitypes.Member) (dns.Node, bool) {
+	scheme, hostPort, _ := strings.Cut(apitypes.URL(m.HTTP), "://")
 	host, port, err := net.SplitHostPort(hostPort)
 	if err != nil {
 		return dns.Node{}, false

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/services/objects"
 	"grapevine/services/platform/files"
@@ -63,15 +63,15 @@ func (n *Node) startFiles() *files.Service {
 }
 
 // problems adds to those of others what is wrong with the files.
-func (n *Node) problems(others func() []client.HealthProblem) func() []client.HealthProblem {
-	return func() []client.HealthProblem {
+func (n *Node) problems(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
+	return func() []apitypes.HealthProblem {
 		missing := n.blocks.Missing()
 		if missing == 0 {
 			return others()
 		}
-		return append(others(), client.HealthProblem{
+		return append(others(), apitypes.HealthProblem{
 			What: fmt.Sprintf("%d file blocks are missing on this node and could not be copied from other nodes yet", missing),
-			Do:   "start the nodes that are down, and free space on full disks; if all nodes are up, the blocks are lost, so restore the files from a backup", Severity: client.HealthDegraded,
+			Do:   "start the nodes that are down, and free space on full disks; if all nodes are up, the blocks are lost, so restore the files from a backup", Severity: apitypes.HealthDegraded,
 		})
 	}
 }

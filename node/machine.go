@@ -16,7 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/node/front/dns"
 	"grapevine/p2p"
@@ -271,7 +271,7 @@ func (m *Machine) openNetwork(ctx context.Context, cfg config.Config, secret con
 	usual := portFile(filepath.Join(cfg.Data, "gossip-port"))
 	m.swim, err = swim.New(ctx, swim.Config{
 		Self: m.host.Self(), Name: cfg.CalledAs(), Edge: cfg.Edge, Key: key, Secret: secret, Listen: cfg.Gossip, Port: usual.load(), Advertise: gossipHost,
-		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: client.Address(m.scheme + httpAddr)}, Join: cfg.Join,
+		Addrs: p2p.Addrs{P2P: m.host.Addr(), HTTP: apitypes.Address(m.scheme + httpAddr)}, Join: cfg.Join,
 		Answered: m.host.Answered, Remembered: remembered, Save: func(addrs []string) { peers.save(addrs, log) },
 		Log: log, Metrics: metrics,
 	})

@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/services/fanout"
 	"grapevine/store/replica"
@@ -14,8 +14,8 @@ import (
 )
 
 // Formats returns the format numbers of this build.
-func Formats() client.Formats {
-	return client.Formats{Data: DataFormat, Wire: replica.Wire, Rules: fanout.Rules}
+func Formats() apitypes.Formats {
+	return apitypes.Formats{Data: DataFormat, Wire: replica.Wire, Rules: fanout.Rules}
 }
 
 // Version returns the module's version and, if known, the commit it was built from.
@@ -47,14 +47,14 @@ func (n *Node) hasOlderNode() bool {
 }
 
 // withRefusedNodes adds a problem for each running node that is too old to be a member.
-func (n *Node) withRefusedNodes(others func() []client.HealthProblem) func() []client.HealthProblem {
-	return func() []client.HealthProblem {
+func (n *Node) withRefusedNodes(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
+	return func() []apitypes.HealthProblem {
 		problems := others()
 		for _, m := range n.deps.Members.Members() {
 			if m.Refused {
-				problems = append(problems, client.HealthProblem{
+				problems = append(problems, apitypes.HealthProblem{
 					What: fmt.Sprintf("node %s at %s is too old for this version, and is refused", cmp.Or(m.Name, m.ID.Short()), m.Addrs.Gossip),
-					Do:   p2p.UpgradeAdvice, Severity: client.HealthDegraded,
+					Do:   p2p.UpgradeAdvice, Severity: apitypes.HealthDegraded,
 				})
 			}
 		}

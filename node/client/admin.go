@@ -5,19 +5,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 )
-
-// KindApart is the Kind of the problem that a node returns for a path of operators if it
-// serves that only at its --admin.
-const KindApart = "served-apart"
-
-// IsForOperators reports whether a path shows or changes the cluster. A node with --admin
-// serves it only there.
-func IsForOperators(path string) bool {
-	return path == "/metrics" || strings.HasPrefix(path, "/v1/cluster/") || strings.HasPrefix(path, "/v1/unsafe/") || strings.HasPrefix(path, "/debug/")
-}
 
 // WithAdmin names the URL to try if the node serves operators only at its --admin and does
 // not say where that is. It tells those who send the operator token.

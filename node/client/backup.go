@@ -15,13 +15,6 @@ import (
 	"grapevine/store/archive"
 )
 
-// Restored is the reply of POST /v1/cluster/restore.
-type Restored struct {
-	Rows     int `json:"rows" doc:"Rows in the block."`
-	Restored int `json:"restored" doc:"Rows that did not exist before."`
-	Copies   int `json:"copies" doc:"The lowest number of durable copies of any of these rows; 0 when there are none."`
-}
-
 // silence bounds how long a stream may deliver nothing.
 const silence = 30 * time.Second
 
@@ -55,14 +48,6 @@ func (c *Client) partitions(ctx context.Context, partitions []int, asIs, files b
 	s.body = resp.Body
 	return s, nil
 }
-
-// The parts of a block that can be restored by themselves. RestoreResults are rows that
-// followed from others, such as notifications. If they are restored first, nodes find them when
-// they get the RestoreCauses, and do not tell people again.
-const (
-	RestoreResults = "results"
-	RestoreCauses  = "causes"
-)
 
 // Restore writes a block of an archive, as archive.Block holds it, into the cluster.
 // Existing rows are skipped. If the cluster has users, it refuses with 409 unless resume

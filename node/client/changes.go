@@ -28,11 +28,6 @@ type Following struct {
 	Group  string   // share the changes with other readers; see Acknowledge
 }
 
-// Acknowledged is the body of POST /v1/changes/groups/{name}.
-type Acknowledged struct {
-	Cursor string `json:"cursor" doc:"The cursor of the last change that you have processed."`
-}
-
 // Acknowledge notes that a group of readers has dealt with all changes up to a cursor. Those who
 // connect later go on behind it.
 func (c *Client) Acknowledge(ctx context.Context, group, cursor string) error {

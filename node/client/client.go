@@ -1,6 +1,5 @@
-// Package client is the typed Go client of a Grapevine node's HTTP API. It defines the
-// API's JSON types, except those of the domain (services/social). The server,
-// node/httpapi, uses the same types.
+// Package client is the typed Go client of a Grapevine node's HTTP API. It has an alias for
+// every type that it takes or returns, so a program needs no other package of this module.
 package client
 
 import (
@@ -16,15 +15,6 @@ import (
 	"time"
 
 	"grapevine/store"
-)
-
-// Names of the API's own headers.
-const (
-	HeaderSession     = "Grapevine-Session" // session token, to read your own writes on any node
-	HeaderCopies      = "Grapevine-Copies"  // durable copies of a write when it was acknowledged
-	HeaderIdempotency = "Idempotency-Key"   // makes a retried POST safe
-	HeaderRequestID   = "X-Request-Id"      // names a request in the node's log
-	HeaderAdmin       = "Grapevine-Admin"   // tells operators the URL of the node's --admin
 )
 
 // maxReply bounds the bytes of a reply that the client reads.

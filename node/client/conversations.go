@@ -7,9 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// ConversationPage is the reply of GET /v1/conversations.
-type ConversationPage = social.Page[social.Conversation[*social.Post]]
-
 // Conversations lists the conversations of the client's account, those with the newest
 // posts first.
 func (c *Client) Conversations(ctx context.Context, cut social.Cut) (ConversationPage, error) {

@@ -7,21 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// NewFriend is the body of POST /v1/users/{user}/friends.
-type NewFriend struct {
-	Friend string `json:"friend" minLength:"1" maxLength:"64" doc:"A user ID or @name."`
-}
-
-// Befriended is the reply of POST /v1/users/{user}/friends.
-type Befriended struct {
-	State social.Friendship `json:"state" enum:"requested,friends" doc:"requested: waiting for the other user to accept. friends: the other user had already asked, or was a friend already."`
-}
-
-// Path is the reply of GET /v1/users/{user}/path/{other}.
-type Path struct {
-	Path []social.User `json:"path" nullable:"false" doc:"From the first account to the second, both included. Each follows the next."`
-}
-
 // Follow makes the client's own account follow another.
 func (c *Client) Follow(ctx context.Context, ref, other string) error {
 	return c.call(ctx, "PUT", userPath(ref)+"/following/"+url.PathEscape(other), nil, nil)
@@ -147,11 +132,6 @@ func (c *Client) DeclineFollower(ctx context.Context, other string) error {
 // RemoveFollower ends another's follow of the client's account.
 func (c *Client) RemoveFollower(ctx context.Context, other string) error {
 	return c.call(ctx, "DELETE", toward(Me, "followers", other), nil, nil)
-}
-
-// MutedWords is the body and the reply of /v1/users/{user}/muted-words.
-type MutedWords struct {
-	Words []string `json:"words" maxItems:"100" nullable:"false" doc:"Words, phrases, #hashtags or URLs, each up to 100 characters. Case and accents are ignored."`
 }
 
 // MutedWords returns the words that the client's account mutes.

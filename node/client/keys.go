@@ -7,12 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// NewAccessKey is the body of POST /v1/users/{user}/keys. Key is sent as the Idempotency-Key.
-type NewAccessKey struct {
-	Description string `json:"description,omitempty" maxLength:"100" doc:"A label for the key."`
-	Key         string `json:"-"`
-}
-
 // CreateAccessKey makes a key with which programs act for the client's account at the object
 // store. The reply alone has its secret.
 func (c *Client) CreateAccessKey(ctx context.Context, in NewAccessKey) (out social.AccessKey, err error) {

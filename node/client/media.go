@@ -10,11 +10,6 @@ import (
 	"grapevine/services/social"
 )
 
-// MediaPatch is the body of PATCH /v1/media/{id}.
-type MediaPatch struct {
-	Description string `json:"description" maxLength:"1500" doc:"Alt text. Empty for none."`
-}
-
 // Upload uploads a picture, a video or a sound. Name its id in NewPost.Media within a day.
 func (c *Client) Upload(ctx context.Context, file io.Reader, description string) (social.Media, error) {
 	path := "/v1/media"

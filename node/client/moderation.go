@@ -7,31 +7,11 @@ import (
 	"strings"
 
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // All but Report, Appeal and Settings need the token of a moderator, an admin or the operator.
 
 const moderationPath = "/v1/moderation/"
-
-// Gathered is a page of what lies all over the cluster.
-type Gathered[T any] struct {
-	social.Page[T]
-	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
-}
-
-// NewRole is the body of PUT /v1/users/{user}/role.
-type NewRole struct {
-	Role social.Role `json:"role" enum:"admin,moderator,member"`
-}
-
-// Appeal is the body of POST /v1/appeals.
-type Appeal struct {
-	Text     string `json:"text" minLength:"1" maxLength:"2000"`
-	Action   string `json:"action,omitempty" maxLength:"26" doc:"The ID of the notice that you are appealing."`
-	Username string `json:"username,omitempty" maxLength:"64" doc:"Only for a suspended account."`
-	Password string `json:"password,omitempty" maxLength:"256"`
-}
 
 // Report complains of a post or an account.
 func (c *Client) Report(ctx context.Context, in social.NewReport) (out social.Report, err error) {

@@ -7,22 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// NotificationPage is the reply of GET /v1/notifications.
-type NotificationPage = social.NotificationPage[*social.Post]
-
-// Unread is the reply of GET /v1/notifications/unread.
-type Unread struct {
-	Count int `json:"count" doc:"At most 100."`
-}
-
-// ReadUpTo is the body of POST /v1/notifications/read.
-type ReadUpTo struct {
-	UpTo string `json:"up_to" minLength:"1" maxLength:"64" doc:"The ID of a notification."`
-}
-
-// NewMessage is the body of POST /v1/notifications. Key is sent as its Idempotency-Key.
-type NewMessage social.NewChannelMessage
-
 // Notifications lists the notifications of the client's account, newest first. Related
 // ones are grouped.
 func (c *Client) Notifications(ctx context.Context, cut social.Cut) (out NotificationPage, err error) {
@@ -56,11 +40,6 @@ func (c *Client) ClearNotifications(ctx context.Context) error {
 	return c.call(ctx, "DELETE", "/v1/notifications", nil, nil)
 }
 
-// NewMarker is the body of PUT /v1/markers/{timeline}.
-type NewMarker struct {
-	LastReadID string `json:"last_read_id" minLength:"1" maxLength:"64" doc:"The ID of a post or a notification."`
-}
-
 // Markers returns how far the client's account has read.
 func (c *Client) Markers(ctx context.Context) (out social.Markers, err error) {
 	return out, c.call(ctx, "GET", "/v1/markers", nil, &out)
@@ -89,12 +68,6 @@ func (c *Client) Publish(ctx context.Context, in NewMessage) (out social.Channel
 // Channel lists the messages in a channel, newest first.
 func (c *Client) Channel(ctx context.Context, name string, cut social.Cut) (social.Page[social.ChannelMessage], error) {
 	return list[social.ChannelMessage](ctx, c, "/v1/channels/"+url.PathEscape(name), cut)
-}
-
-// NewChannel is the body of POST /v1/channels. Key, when not empty, is sent as the Idempotency-Key.
-type NewChannel struct {
-	Title string `json:"title" minLength:"1" maxLength:"64"`
-	Key   string `json:"-"`
 }
 
 // CreateChannel makes a private channel.

@@ -135,11 +135,6 @@ func cutValues(cut social.Cut) url.Values {
 	return q
 }
 
-// Vote is the body of PUT /v1/posts/{id}/vote.
-type Vote struct {
-	Choices []int `json:"choices" minItems:"1" maxItems:"10" nullable:"false" doc:"Zero-based indexes of the chosen options."`
-}
-
 // Vote votes in the poll of a post, in place of an earlier vote.
 func (c *Client) Vote(ctx context.Context, id string, choices ...int) error {
 	return c.call(ctx, "PUT", postPath(id)+"/vote", Vote{choices}, nil)

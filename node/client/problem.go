@@ -4,49 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"strconv"
 	"strings"
-	"time"
 )
-
-// Problem is an error reply: RFC 9457 with the offending field as an extension.
-type Problem struct {
-	Type     string         `json:"type" doc:"A machine-readable URI for the kind of problem." example:"urn:grapevine:problem:invalid"`
-	Title    string         `json:"title" doc:"A human-readable name for the kind of problem." example:"Invalid input"`
-	Status   int            `json:"status" doc:"The HTTP status." example:"422"`
-	Detail   string         `json:"detail,omitempty" doc:"What went wrong in this case, and how to fix it."`
-	Instance string         `json:"instance,omitempty" doc:"Identifies this occurrence in the node's log."`
-	Field    string         `json:"field,omitempty" doc:"The JSON field, parameter or header that is invalid." example:"username"`
-	Errors   []ProblemError `json:"errors,omitempty" nullable:"false" doc:"All errors found in the request."`
-
-	// RetryAfter is how long to wait before a retry, from the reply's header; 0 if it has
-	// none.
-	RetryAfter time.Duration `json:"-"`
-}
-
-// ProblemError is one fault of a request.
-type ProblemError struct {
-	Location string `json:"location,omitempty" doc:"Where the error is: body.FIELD, query.NAME, path.NAME or header.NAME." example:"body.username"`
-	Message  string `json:"message" doc:"What is wrong there."`
-}
-
-// ProblemPrefix begins the Type of every problem.
-const ProblemPrefix = "urn:grapevine:problem:"
-
-// Kind is the last part of Type: "invalid", "not-found", "unavailable"…
-func (p *Problem) Kind() string { return strings.TrimPrefix(p.Type, ProblemPrefix) }
-
-func (p *Problem) Error() string {
-	var b strings.Builder
-	b.WriteString(strconv.Itoa(p.Status) + " " + p.Title)
-	if p.Field != "" {
-		b.WriteString(": " + p.Field)
-	}
-	if p.Detail != "" {
-		b.WriteString(": " + p.Detail)
-	}
-	return b.String()
-}
 
 // StatusOf returns the HTTP status of a *Problem, or 0 for any other error.
 func StatusOf(err error) int {
@@ -66,20 +25,6 @@ func parseProblem(resp *http.Response, body []byte) *Problem {
 	p.Status = resp.StatusCode
 	p.RetryAfter = RetryAfter(resp.Header)
 	return p
-}
-
-// RetryAfter returns the pause that a reply asks for, in seconds or until a date, or 0 if it
-// asks for none.
-func RetryAfter(h http.Header) time.Duration {
-	text := h.Get("Retry-After")
-	if s, err := strconv.ParseUint(text, 10, 31); err == nil {
-		return time.Duration(s) * time.Second
-	}
-	until, err := http.ParseTime(text)
-	if err != nil {
-		return 0
-	}
-	return max(0, time.Until(until))
 }
 
 func firstLine(body []byte) string {

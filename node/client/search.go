@@ -7,35 +7,7 @@ import (
 	"time"
 
 	"grapevine/services/social"
-	"grapevine/store"
 )
-
-// FoundPost is a post that a search found.
-type FoundPost struct {
-	Post      social.Post `json:"post"`
-	Highlight string      `json:"highlight" doc:"An excerpt of the text as HTML: matches are in <mark>, everything else is escaped."`
-}
-
-// FoundPostPage is a page of found posts, with the number of partitions that answered.
-type FoundPostPage struct {
-	Type social.SearchType `json:"type" enum:"posts"`
-	social.Page[FoundPost]
-	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
-}
-
-// FoundUserPage is a page of found users.
-type FoundUserPage struct {
-	Type social.SearchType `json:"type" enum:"users"`
-	social.Page[social.User]
-	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
-}
-
-// FoundTagPage is a page of found hashtags.
-type FoundTagPage struct {
-	Type social.SearchType `json:"type" enum:"tags"`
-	social.Page[social.TagFinding]
-	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
-}
 
 // SearchPosts finds posts that the client's account may see.
 func (c *Client) SearchPosts(ctx context.Context, in social.Search, cut social.Cut) (out FoundPostPage, err error) {
@@ -74,13 +46,6 @@ func searchPath(in social.Search, cut social.Cut) string {
 		q.Set("limit", strconv.Itoa(cut.Limit))
 	}
 	return "/v1/search?" + q.Encode()
-}
-
-// Trends are the trending hashtags, strongest first, with the number of partitions that
-// answered.
-type Trends struct {
-	Items  []social.TrendingTag `json:"items" nullable:"false"`
-	Shards store.Coverage       `json:"shards" doc:"How many partitions answered."`
 }
 
 // TrendingTags returns the trending hashtags, strongest first, up to limit; 0 means the

@@ -7,38 +7,6 @@ import (
 	"grapevine/services/social"
 )
 
-// Proof is the body of what a token alone may not do.
-type Proof struct {
-	Password string `json:"password" minLength:"1" maxLength:"256" doc:"The account's password."`
-}
-
-// NewEmail is the body of PUT /v1/users/{user}/email.
-type NewEmail struct {
-	Email string `json:"email" maxLength:"254" doc:"Empty for none."`
-	Proof
-}
-
-// LostPassword is the body of POST /v1/password-resets: one of the two.
-type LostPassword struct {
-	Username string `json:"username,omitempty" maxLength:"64"`
-	Email    string `json:"email,omitempty" maxLength:"254"`
-}
-
-// ResetPassword is the body of POST /v1/password-resets/{code}.
-type ResetPassword struct {
-	New string `json:"new_password" minLength:"8" maxLength:"256"`
-}
-
-// Factor is the body of PUT /v1/users/{user}/two-factor.
-type Factor struct {
-	Code string `json:"code" minLength:"1" maxLength:"64" doc:"The code from the authenticator app."`
-}
-
-// RecoveryCodes is its reply.
-type RecoveryCodes struct {
-	Codes []string `json:"recovery_codes" nullable:"false" doc:"Single-use codes that can replace a code from the authenticator app."`
-}
-
 // Security says how the client's account is protected.
 func (c *Client) Security(ctx context.Context) (out social.Security, err error) {
 	return out, c.call(ctx, "GET", userPath(Me)+"/security", nil, &out)

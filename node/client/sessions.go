@@ -3,27 +3,9 @@ package client
 import (
 	"context"
 	"net/url"
-	"time"
 
 	"grapevine/services/social"
 )
-
-// Me stands for the client's own account wherever a call takes the ref of a user.
-const Me = "me"
-
-// Login is the body of POST /v1/sessions.
-type Login struct {
-	Username string `json:"username" minLength:"1" maxLength:"254" doc:"The username, or the email address of the account."`
-	Password string `json:"password" minLength:"1" maxLength:"256"`
-	Device   string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
-	Code     string `json:"code,omitempty" maxLength:"64" doc:"With two-factor authentication: the code from the authenticator app, or a recovery code."`
-}
-
-// CurrentSession is the reply of GET /v1/sessions/current.
-type CurrentSession struct {
-	User      social.User `json:"user" doc:"The account of the token."`
-	ExpiresAt time.Time   `json:"expires_at"`
-}
 
 // LogIn opens a session. It does not change the client's token.
 func (c *Client) LogIn(ctx context.Context, username, password string) (social.Session, error) {

@@ -5,64 +5,9 @@ import (
 	"errors"
 	"net/url"
 	"strings"
-	"time"
 
 	"grapevine/services/social"
-	"grapevine/store"
 )
-
-// SignUp is the body of POST /v1/users. Key, when not empty, is sent as the Idempotency-Key.
-type SignUp social.NewUser
-
-// SignedUp is the reply of POST /v1/users: the new account, logged in.
-type SignedUp struct {
-	social.User
-	Session Token `json:"session"`
-}
-
-// Token authorizes the requests of an account.
-type Token struct {
-	Token     string    `json:"token" doc:"Send it as Authorization: Bearer TOKEN, to any node."`
-	ExpiresAt time.Time `json:"expires_at"`
-}
-
-// Account is the reply for a single account, with more fields than in lists. Notices are
-// only for its owner.
-type Account struct {
-	social.User
-	social.RelationCounts
-	Notices []social.Notice `json:"notices,omitempty" nullable:"false" doc:"Notices about changes to your account, newest first, until you dismiss them."`
-}
-
-// UsersPage is a page of all accounts, with the number of partitions that answered.
-type UsersPage struct {
-	social.Page[social.User]
-	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
-}
-
-// NewPassword is the body of PUT /v1/users/{user}/password.
-type NewPassword struct {
-	Current string `json:"current_password" minLength:"1" maxLength:"256"`
-	New     string `json:"new_password" minLength:"8" maxLength:"256"`
-}
-
-// PostPatch is the body of PATCH /v1/posts/{id}. It cannot be social.PostPatch: both types are
-// public, and Text is a pointer only there.
-type PostPatch struct {
-	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"5000" doc:"If omitted, the text is unchanged."`
-	Media *[]string `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The complete new list of media, with the same rules as for a new post. Media that you remove is deleted."`
-
-	ContentWarning *string `json:"content_warning,omitempty" maxLength:"500" doc:"Empty for none."`
-	Sensitive      *bool   `json:"sensitive,omitempty"`
-	Language       *string `json:"language,omitempty" maxLength:"35" doc:"Empty for none."`
-}
-
-// PublicPage is a page of the public timeline, with the number of partitions that
-// answered.
-type PublicPage struct {
-	social.Page[social.Post]
-	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
-}
 
 // SignUp creates an account and logs it in. It does not change the client's token; to use
 // the new one, derive a client with WithToken.

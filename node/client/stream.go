@@ -15,21 +15,6 @@ import (
 	"grapevine/services/social"
 )
 
-// HeaderLastEventID has the id of the event after which a stream resumes.
-const HeaderLastEventID = "Last-Event-ID"
-
-// StreamEvent is one event of a stream. ID, if not empty, is the position from which to
-// resume after it. User is the account for which it is. Data is the post, notification or
-// message, or for other events a struct of social: StreamOpened, StreamGap, StreamClosed,
-// PostDeleted or PostCounted.
-type StreamEvent struct {
-	ID      string          `json:"id,omitempty"`
-	Event   string          `json:"event"`
-	Channel string          `json:"channel,omitempty"`
-	User    string          `json:"user,omitempty"`
-	Data    json.RawMessage `json:"data"`
-}
-
 // StreamClosed is the data of a closed event.
 type StreamClosed = social.StreamClosed
 
@@ -71,7 +56,7 @@ func (c *Client) StreamTypes(ctx context.Context, channels, types []string, afte
 		case "data":
 			e.Data = bytes.Clone(value)
 		case "":
-			if err := e.deliver(take); err != nil {
+			if err := deliver(e, take); err != nil {
 				return err
 			}
 			e = StreamEvent{}
@@ -84,7 +69,7 @@ func (c *Client) StreamTypes(ctx context.Context, channels, types []string, afte
 }
 
 // deliver passes an event to take. Comments have no event name and are skipped.
-func (e StreamEvent) deliver(take func(StreamEvent) error) error {
+func deliver(e StreamEvent, take func(StreamEvent) error) error {
 	if e.Event == "" {
 		return nil
 	}

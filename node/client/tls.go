@@ -8,18 +8,6 @@ import (
 	"strings"
 )
 
-// URL returns the base URL for an address from Member.HTTP.
-func URL(address string) string {
-	if strings.Contains(address, "://") {
-		return address
-	}
-	return "http://" + address
-}
-
-// Address returns the Member.HTTP for a base URL: HOST:PORT for http, and the whole URL
-// for https.
-func Address(url string) string { return strings.TrimPrefix(url, "http://") }
-
 // At returns a client of another node with the same settings. Both share connections,
 // certificates, token and session.
 func (c *Client) At(baseURL string) *Client {

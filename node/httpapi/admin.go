@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 )
 
@@ -23,19 +23,19 @@ func adminOf(ctx context.Context) string {
 	return admin
 }
 
-var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: client.KindApart, Title: "Served at another address"}
+var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: apitypes.KindApart, Title: "Served at another address"}
 
 // checkListener refuses a request that only the admin listener serves. Only operators are
 // told where that is.
 func (x *exchange) checkListener() error {
 	admin := adminOf(x.r.Context())
-	if admin == "" || !client.IsForOperators(x.r.URL.Path) {
+	if admin == "" || !apitypes.IsForOperators(x.r.URL.Path) {
 		return nil
 	}
 	if !x.IsOperator() {
 		return gateway.NewError(adminOnly, "", "this endpoint is served only at the node's --admin address")
 	}
 	e := gateway.NewError(adminOnly, "", "this endpoint is served only at "+admin)
-	e.Header.Set(client.HeaderAdmin, admin)
+	e.Header.Set(apitypes.HeaderAdmin, admin)
 	return e
 }

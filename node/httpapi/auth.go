@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
@@ -47,7 +47,7 @@ func (x *exchange) identify(need access, scope social.Scope) error {
 		return err
 	}
 	for _, name := range []string{"user", "other"} {
-		if x.r.PathValue(name) != client.Me {
+		if x.r.PathValue(name) != apitypes.Me {
 			continue
 		}
 		if x.who.Anonymous() {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -55,7 +55,7 @@ func (a *api) backgroundRoutes() {
 		Description: "For large accounts: responds as soon as the file is stored. The file format and the job's `result` are the same as for POST /v1/users/{user}/import.",
 	})
 	start.Parameters = append(start.Parameters, &huma.Param{
-		Name: client.HeaderIdempotency, In: "header", Schema: &huma.Schema{Type: huma.TypeString},
+		Name: apitypes.HeaderIdempotency, In: "header", Schema: &huma.Schema{Type: huma.TypeString},
 		Description: "Any string of up to 128 bytes. Repeating a request with the same key, on any node, returns the original job.",
 	})
 	a.stream(account, a.startImport, start)
@@ -74,7 +74,7 @@ func (a *api) loadExport(x *exchange) error {
 
 func (a *api) startImport(x *exchange) error {
 	j, err := readImport(x, func(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Job, error) {
-		return a.Background.StartImport(ctx, r, who, ref, kind, x.r.Header.Get(client.HeaderIdempotency))
+		return a.Background.StartImport(ctx, r, who, ref, kind, x.r.Header.Get(apitypes.HeaderIdempotency))
 	})
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/store"
 	"grapevine/store/archive"
@@ -27,8 +27,8 @@ type Backups interface {
 	// adds the content of files.
 	Backup(ctx context.Context, w io.Writer, p store.Partition, asIs, files bool) error
 	// Restore writes a block of an archive into the cluster. Without resume it fails if
-	// the cluster has users. Only, if not empty, is client.RestoreResults or RestoreCauses.
-	Restore(ctx context.Context, block []byte, resume bool, only string) (client.Restored, error)
+	// the cluster has users. Only, if not empty, is apitypes.RestoreResults or RestoreCauses.
+	Restore(ctx context.Context, block []byte, resume bool, only string) (apitypes.Restored, error)
 }
 
 const (
@@ -60,7 +60,7 @@ func (a *api) backupRoutes() {
 		}},
 		Errors: []int{http.StatusNotFound},
 	})
-	restored := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[client.Restored](), true, "")
+	restored := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[apitypes.Restored](), true, "")
 	a.stream(operator, a.restore, huma.Operation{
 		OperationID: "restore", Method: http.MethodPost, Path: restorePath, Tags: tags,
 		Summary:     "Restore a block of a backup",
@@ -69,7 +69,7 @@ func (a *api) backupRoutes() {
 			parameter("resume", "Continue even if the cluster already has users.", false, flag),
 			parameter("only", "results: only derived rows, such as notifications. causes: all other rows. Restore the results of all blocks first, or users get "+
 				"duplicate notifications. Defaults to everything.", false,
-				&huma.Schema{Type: huma.TypeString, Enum: []any{client.RestoreResults, client.RestoreCauses}}),
+				&huma.Schema{Type: huma.TypeString, Enum: []any{apitypes.RestoreResults, apitypes.RestoreCauses}}),
 		},
 		RequestBody: &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{archive.MediaType: {}}},
 		Responses: map[string]*huma.Response{"200": {
@@ -84,7 +84,7 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 	op.DefaultStatus = cmp.Or(op.DefaultStatus, http.StatusOK)
 	scope := documentScope(&op)
 	describe(&op, need)
-	problem := &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[client.Problem](), true, "")}
+	problem := &huma.MediaType{Schema: a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[apitypes.Problem](), true, "")}
 	for _, status := range append(op.Errors, usualErrors(&op, need, op.RequestBody != nil)...) {
 		op.Responses[strconv.Itoa(status)] = &huma.Response{
 			Description: http.StatusText(status), Content: map[string]*huma.MediaType{problemJSON: problem},
@@ -167,7 +167,7 @@ func (a *api) restore(x *exchange) error {
 		return err
 	}
 	only := query.Get("only")
-	if only != "" && only != client.RestoreResults && only != client.RestoreCauses {
+	if only != "" && only != apitypes.RestoreResults && only != apitypes.RestoreCauses {
 		return gateway.NewError(gateway.Invalid, "only", "must be results or causes")
 	}
 	block, err := x.readBlock()

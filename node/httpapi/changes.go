@@ -12,7 +12,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/changes"
 	"grapevine/services/social"
@@ -77,7 +77,7 @@ func (a *api) changeRoutes() {
 				"changes of some accounts. The group resumes from its last acknowledged cursor; `after` applies only where there is none."},
 			{Name: "until", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"now"}}, Description: "now: stop with a `mark` once all existing changes have been sent."},
 			{Name: "brief", In: "query", Schema: flag, Description: "Omit a cursor that is the same as on the previous line. A cursor is several kilobytes."},
-			{Name: client.HeaderLastEventID, In: "header", Schema: text, Description: "The same as after. Browsers send it when they reconnect."},
+			{Name: apitypes.HeaderLastEventID, In: "header", Schema: text, Description: "The same as after. Browsers send it when they reconnect."},
 		},
 		Responses: map[string]*huma.Response{
 			"200": {Description: "A stream of changes, open until the client or the node closes it.", Content: map[string]*huma.MediaType{eventStream: {Schema: line}, ndjson: {Schema: line}}},
@@ -88,7 +88,7 @@ func (a *api) changeRoutes() {
 // acknowledgement is the input of acknowledge-changes.
 type acknowledgement struct {
 	Name string `path:"name" maxLength:"64" doc:"The name of the group."`
-	Body client.Acknowledged
+	Body apitypes.Acknowledged
 }
 
 // groupRoutes registers what readers that share the changes need besides the feed.
@@ -114,7 +114,7 @@ type followed struct {
 
 func readFollowed(r *http.Request) (f followed, _ error) {
 	query := r.URL.Query()
-	f.after = cmp.Or(r.Header.Get(client.HeaderLastEventID), query.Get("after"))
+	f.after = cmp.Or(r.Header.Get(apitypes.HeaderLastEventID), query.Get("after"))
 	if named := strings.Join(query["types"], ","); named != "" {
 		f.filter.Types = strings.Split(named, ",")
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -33,7 +33,7 @@ func (a *api) privateChannelRoutes() {
 		Description: "The response has a generated `name`. Use it like any other channel name, for messages, streams and webhooks.",
 	}, func(ctx context.Context, in *struct {
 		Repeatable
-		Body client.NewChannel
+		Body apitypes.NewChannel
 	}) (*bodyReply[social.Channel], error) {
 		return with(a.Channels.NewChannel(ctx, viewer(ctx), in.Body.Title, in.Key))
 	})

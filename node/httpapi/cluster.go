@@ -7,14 +7,14 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
 type (
-	ringReply   struct{ Body client.Ring }
-	healthReply struct{ Body client.Health }
-	locateReply struct{ Body client.Locate }
+	ringReply   struct{ Body apitypes.Ring }
+	healthReply struct{ Body apitypes.Health }
+	locateReply struct{ Body apitypes.Locate }
 )
 
 // forOperatorsMore is the security of operations that everybody may ask, and that show more
@@ -22,7 +22,7 @@ type (
 // said of one partition changes with the acts of a few people.
 var forOperatorsMore = []map[string][]string{{}, {"operator": {}}}
 
-func outlinePartition(p client.Partition) client.Partition {
+func outlinePartition(p apitypes.Partition) apitypes.Partition {
 	p.Vector, p.Digest, p.Rows, p.Bytes = "", "", 0, 0
 	p.Log, p.WaitsFor, p.Hint = 0, []string{}, false
 	if p.Transfer != nil {
@@ -32,7 +32,7 @@ func outlinePartition(p client.Partition) client.Partition {
 	return p
 }
 
-func outlineTransfer(t client.Transfer) client.Transfer {
+func outlineTransfer(t apitypes.Transfer) apitypes.Transfer {
 	t.Rows, t.Bytes = 0, 0
 	return t
 }
@@ -42,8 +42,8 @@ func (a *api) clusterRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "list-members", Method: http.MethodGet, Path: "/v1/cluster/members", Tags: tags,
 		Summary: "List the nodes of the cluster, as this node sees them",
-	}, func(ctx context.Context, _ *struct{}) (*pageReply[client.Member], error) {
-		return page(social.Page[client.Member]{Items: a.Cluster.Members(ctx)}, nil)
+	}, func(ctx context.Context, _ *struct{}) (*pageReply[apitypes.Member], error) {
+		return page(social.Page[apitypes.Member]{Items: a.Cluster.Members(ctx)}, nil)
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "get-ring", Method: http.MethodGet, Path: "/v1/cluster/ring", Tags: tags,
@@ -58,7 +58,7 @@ func (a *api) clusterRoutes() {
 		Security:    forOperatorsMore,
 	}, func(ctx context.Context, in *struct {
 		Digest bool `query:"digest" doc:"Include a digest of each local partition's rows, which reads all of them."`
-	}) (*pageReply[client.Partition], error) {
+	}) (*pageReply[apitypes.Partition], error) {
 		operates := exchangeOf(ctx).IsOperator()
 		ps, err := a.Cluster.Partitions(ctx, in.Digest && operates)
 		if !operates {
@@ -66,7 +66,7 @@ func (a *api) clusterRoutes() {
 				ps[i] = outlinePartition(ps[i])
 			}
 		}
-		return page(social.Page[client.Partition]{Items: ps}, err)
+		return page(social.Page[apitypes.Partition]{Items: ps}, err)
 	})
 	register(a, anyone, huma.Operation{
 		OperationID: "get-health", Method: http.MethodGet, Path: "/v1/cluster/health", Tags: tags,
@@ -97,28 +97,28 @@ func (a *api) clusterRoutes() {
 // are social.Errors.
 type Inspector interface {
 	// Links measures the connection to every other node.
-	Links(ctx context.Context) client.Links
+	Links(ctx context.Context) apitypes.Links
 	// Load returns the node's load metrics.
-	Load(ctx context.Context) (client.Load, error)
+	Load(ctx context.Context) (apitypes.Load, error)
 	// Explain collects the copies of a thing from every owner.
-	Explain(ctx context.Context, id string) (client.Explanation, error)
+	Explain(ctx context.Context, id string) (apitypes.Explanation, error)
 	// ExplainTo explains what a viewer may see. Anything else is as if it had never been.
-	ExplainTo(ctx context.Context, viewer social.Identity, id string) (client.Explanation, error)
+	ExplainTo(ctx context.Context, viewer social.Identity, id string) (apitypes.Explanation, error)
 	// Status is an Overview without what is for operators alone.
-	Status(ctx context.Context) (client.Overview, error)
+	Status(ctx context.Context) (apitypes.Overview, error)
 	// Overview collects reports from all nodes, on request with the partitions that they
 	// hold and digests of the rows.
-	Overview(ctx context.Context, partitions, digest bool) (client.Overview, error)
+	Overview(ctx context.Context, partitions, digest bool) (apitypes.Overview, error)
 	// History collects the past load of all nodes, of steps that ended later than after.
-	History(ctx context.Context, span string, after time.Time) client.History
+	History(ctx context.Context, span string, after time.Time) apitypes.History
 	// Events collects what all nodes saw happen, the latest first.
-	Events(ctx context.Context) []client.Event
+	Events(ctx context.Context) []apitypes.Event
 }
 
 type (
-	linksReply   struct{ Body client.Links }
-	loadReply    struct{ Body client.Load }
-	explainReply struct{ Body client.Explanation }
+	linksReply   struct{ Body apitypes.Links }
+	loadReply    struct{ Body apitypes.Load }
+	explainReply struct{ Body apitypes.Explanation }
 )
 
 func (a *api) inspectRoutes() {
@@ -137,7 +137,7 @@ func (a *api) inspectRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*loadReply, error) {
 		l, err := a.Inspector.Load(ctx)
 		if !exchangeOf(ctx).IsOperator() {
-			l.Hot.Keys, l.Hot.Partitions = []client.HotKey{}, []client.HotPartition{}
+			l.Hot.Keys, l.Hot.Partitions = []apitypes.HotKey{}, []apitypes.HotPartition{}
 		}
 		return &loadReply{l}, err
 	})
@@ -159,7 +159,7 @@ func (a *api) inspectRoutes() {
 	})
 }
 
-type departureReply struct{ Body client.Departure }
+type departureReply struct{ Body apitypes.Departure }
 
 // operateRoutes registers the operations that change the cluster.
 func (a *api) operateRoutes() {
@@ -196,8 +196,8 @@ func (a *api) operateRoutes() {
 }
 
 type (
-	overviewReply struct{ Body client.Overview }
-	historyReply  struct{ Body client.History }
+	overviewReply struct{ Body apitypes.Overview }
+	historyReply  struct{ Body apitypes.History }
 )
 
 // overviewRoutes registers what one node tells of the whole cluster.
@@ -235,12 +235,12 @@ func (a *api) overviewRoutes() {
 		OperationID: "list-events", Method: http.MethodGet, Path: "/v1/cluster/events", Tags: []string{"cluster"},
 		Summary:     "List cluster events: nodes joining, leaving or failing, network splits, and other problems",
 		Description: "Newest first. Each node keeps its latest 200 events, and several nodes can report the same event.",
-	}, func(ctx context.Context, _ *struct{}) (*pageReply[client.Event], error) {
-		return page(social.Page[client.Event]{Items: a.Inspector.Events(ctx)}, nil)
+	}, func(ctx context.Context, _ *struct{}) (*pageReply[apitypes.Event], error) {
+		return page(social.Page[apitypes.Event]{Items: a.Inspector.Events(ctx)}, nil)
 	})
 }
 
-type planReply struct{ Body client.Plan }
+type planReply struct{ Body apitypes.Plan }
 
 func (a *api) planRoutes() {
 	register(a, anyone, huma.Operation{
@@ -255,7 +255,7 @@ func (a *api) planRoutes() {
 		Weight []string `query:"weight,explode" maxItems:"100" doc:"NODE:WEIGHT sets a new weight."`
 		Zone   []string `query:"zone,explode" maxItems:"100" doc:"NODE:ZONE sets a new zone; empty for none."`
 	}) (*planReply, error) {
-		p, err := a.Cluster.Plan(ctx, client.Changes{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).IsOperator())
+		p, err := a.Cluster.Plan(ctx, apitypes.Changes{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).IsOperator())
 		return &planReply{p}, err
 	})
 }
@@ -266,7 +266,7 @@ func (a *api) faultRoutes() {
 	register(a, operator, huma.Operation{
 		OperationID: "set-faults", Method: http.MethodPost, Path: "/v1/unsafe/faults",
 		Summary: "Cut this node off from peers", DefaultStatus: http.StatusNoContent, Hidden: true,
-	}, func(_ context.Context, in *struct{ Body client.Faults }) (*struct{}, error) {
+	}, func(_ context.Context, in *struct{ Body apitypes.Faults }) (*struct{}, error) {
 		a.Faults.Block(in.Body.Block)
 		return nil, nil
 	})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -26,7 +26,7 @@ type ConversationInput struct {
 
 func (a *api) conversationRoutes() {
 	tags := []string{"conversations"}
-	register(a, account, replies[client.ConversationPage](a, huma.Operation{
+	register(a, account, replies[apitypes.ConversationPage](a, huma.Operation{
 		OperationID: "list-conversations", Method: http.MethodGet, Path: "/v1/conversations", Tags: tags,
 		Summary: "List your conversations, most recently active first",
 		Description: "A conversation is all direct posts among the same participants. To continue one, reply to its last post with a direct post that lists " +
@@ -62,7 +62,7 @@ func (a *api) conversationRoutes() {
 		Summary: "Count your unread conversations, up to 100", Description: "Only your newest 500 direct posts are considered.",
 	}, func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 		n, err := a.Conversations.Unread(ctx, viewer(ctx))
-		return &unreadReply{client.Unread{Count: n}}, err
+		return &unreadReply{apitypes.Unread{Count: n}}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "hide-conversation", Method: http.MethodDelete, Path: "/v1/conversations/{id}", Tags: tags,

@@ -9,7 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/validation"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 )
 
@@ -18,9 +18,9 @@ const problemJSON = "application/problem+json"
 // problem is an error reply in the format of RFC 9457. Huma writes its status, headers and
 // content type.
 type problem struct {
-	*client.Problem
-	*client.Readiness // additional members for /readyz
-	header            http.Header
+	*apitypes.Problem
+	*apitypes.Readiness // additional members for /readyz
+	header              http.Header
 }
 
 var (
@@ -34,8 +34,8 @@ func (p *problem) GetHeaders() http.Header   { return p.header }
 func (p *problem) ContentType(string) string { return problemJSON }
 
 func newProblem(e *gateway.Error) *problem {
-	return &problem{header: e.Header, Problem: &client.Problem{
-		Type: client.ProblemPrefix + e.Name, Title: e.Title, Status: e.Status, Detail: e.Detail, Field: e.Field,
+	return &problem{header: e.Header, Problem: &apitypes.Problem{
+		Type: apitypes.ProblemPrefix + e.Name, Title: e.Title, Status: e.Status, Detail: e.Detail, Field: e.Field,
 	}}
 }
 
@@ -86,7 +86,7 @@ func transform(_ huma.Context, _ string, v any) (any, error) {
 // problemError converts one of huma's error details. It adds a missing property to the
 // location, since huma has it only in the message, and describes the time format without
 // Go's terms.
-func problemError(e *huma.ErrorDetail) client.ProblemError {
+func problemError(e *huma.ErrorDetail) apitypes.ProblemError {
 	location := e.Location
 	var missing string
 	if n, _ := fmt.Sscanf(e.Message, validation.MsgExpectedRequiredProperty, &missing); n == 1 {
@@ -96,7 +96,7 @@ func problemError(e *huma.ErrorDetail) client.ProblemError {
 	if strings.HasPrefix(message, "invalid date/time") {
 		message = "expected an RFC 3339 date and time, such as 2026-01-31T15:04:05Z"
 	}
-	return client.ProblemError{Location: location, Message: message}
+	return apitypes.ProblemError{Location: location, Message: message}
 }
 
 // fieldOf returns the name within a location: text for body.text.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -55,14 +55,14 @@ func (a *api) followRoutes() {
 	}, a.path)
 }
 
-type pathReply struct{ Body client.Path }
+type pathReply struct{ Body apitypes.Path }
 
 func (a *api) path(ctx context.Context, in *PairInput) (*pathReply, error) {
 	users, err := a.Graph.Path(ctx, in.User, in.Other)
 	if users == nil {
 		users = []social.User{}
 	}
-	return &pathReply{client.Path{Path: users}}, err
+	return &pathReply{apitypes.Path{Path: users}}, err
 }
 
 // act registers an operation of one account on another.
@@ -135,15 +135,15 @@ func (a *api) friendRoutes() {
 
 type (
 	relationReply   struct{ Body social.Relation }
-	befriendedReply struct{ Body client.Befriended }
+	befriendedReply struct{ Body apitypes.Befriended }
 )
 
 func (a *api) befriend(ctx context.Context, in *struct {
 	UserInput
-	Body client.NewFriend
+	Body apitypes.NewFriend
 }) (*befriendedReply, error) {
 	state, err := a.Graph.Befriend(ctx, viewer(ctx), in.User, in.Body.Friend)
-	return &befriendedReply{client.Befriended{State: state}}, err
+	return &befriendedReply{apitypes.Befriended{State: state}}, err
 }
 
 func (a *api) blockRoutes() {
@@ -157,16 +157,16 @@ func (a *api) blockRoutes() {
 	register(a, account, huma.Operation{
 		OperationID: "get-muted-words", Method: http.MethodGet, Path: "/v1/users/{user}/muted-words", Tags: tags,
 		Summary: "Get your muted words", Errors: []int{http.StatusForbidden},
-	}, func(ctx context.Context, in *UserInput) (*bodyReply[client.MutedWords], error) {
+	}, func(ctx context.Context, in *UserInput) (*bodyReply[apitypes.MutedWords], error) {
 		words, err := a.Users.MutedWords(ctx, viewer(ctx), in.User)
-		return with(client.MutedWords{Words: words}, err)
+		return with(apitypes.MutedWords{Words: words}, err)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "mute-words", Method: http.MethodPut, Path: "/v1/users/{user}/muted-words", Tags: tags, DefaultStatus: http.StatusNoContent,
 		Summary: "Set your muted words: hide posts that contain or quote them from your timelines, searches, notifications, streams and threads",
 	}, func(ctx context.Context, in *struct {
 		UserInput
-		Body client.MutedWords
+		Body apitypes.MutedWords
 	}) (*struct{}, error) {
 		return nil, a.Users.MuteWords(ctx, viewer(ctx), in.User, in.Body.Words)
 	})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -17,7 +17,7 @@ type Insights interface {
 	Insights(ctx context.Context, by string) (social.Insights, store.Coverage, error)
 }
 
-type insightsReply struct{ Body client.Insights }
+type insightsReply struct{ Body apitypes.Insights }
 
 func (a *api) insightRoutes() {
 	register(a, operator, huma.Operation{
@@ -30,6 +30,6 @@ func (a *api) insightRoutes() {
 		By string `query:"by" enum:"day,week,month" default:"day"`
 	}) (*insightsReply, error) {
 		figures, coverage, err := a.Insights.Insights(ctx, in.By)
-		return &insightsReply{client.Insights{Insights: figures, Coverage: coverage}}, err
+		return &insightsReply{apitypes.Insights{Insights: figures, Coverage: coverage}}, err
 	})
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -117,7 +117,7 @@ func (a *api) jobRoutes() {
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		OnceInput
-		Body client.NewJobs
+		Body apitypes.NewJobs
 	}) (*pageReply[social.Job], error) {
 		jobs := in.Body.Jobs
 		for i := range jobs {
@@ -132,7 +132,7 @@ func (a *api) jobRoutes() {
 			"again. At most 10,000 jobs of a queue can be leased at once.",
 	}, func(ctx context.Context, in *struct {
 		QueueInput
-		Body client.LeaseJobs
+		Body apitypes.LeaseJobs
 	}) (*leaseReply, error) {
 		exchangeOf(ctx).Pace()
 		jobs, err := a.Jobs.Lease(ctx, viewer(ctx), in.Queue, in.Body.Max, lasting(in.Body.Seconds), lasting(in.Body.Wait))
@@ -146,7 +146,7 @@ func (a *api) jobRoutes() {
 		Description: "Returns 409 if the lease has expired and the job is back in its queue. The request is safe to repeat.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
-		Body client.CompleteJob
+		Body apitypes.CompleteJob
 	}) (*jobReply, error) {
 		j, err := a.Jobs.Complete(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Result)
 		return &jobReply{j}, err
@@ -158,7 +158,7 @@ func (a *api) jobRoutes() {
 			"409 if the lease has expired and the job is back in its queue. The request is safe to repeat.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
-		Body client.FailJob
+		Body apitypes.FailJob
 	}) (*jobReply, error) {
 		if in.Body.NoRetry {
 			j, err := a.Jobs.GiveUp(ctx, viewer(ctx), in.ID, in.Body.Lease, in.Body.Error)
@@ -178,7 +178,7 @@ func (a *api) jobRoutes() {
 		Description: "The job is due again after `seconds`. Returns 409 if the lease has expired and the job is back in its queue. The request is safe to repeat.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
-		Body client.SnoozeJob
+		Body apitypes.SnoozeJob
 	}) (*jobReply, error) {
 		j, err := a.Jobs.Snooze(ctx, viewer(ctx), in.ID, in.Body.Lease, lasting(in.Body.Seconds))
 		return &jobReply{j}, err
@@ -189,7 +189,7 @@ func (a *api) jobRoutes() {
 		Description: "The lease then expires `seconds` from now. Returns 409 if it has already expired and the job is back in its queue.",
 	}, func(ctx context.Context, in *struct {
 		JobInput
-		Body client.ExtendJob
+		Body apitypes.ExtendJob
 	}) (*jobReply, error) {
 		j, err := a.Jobs.Extend(ctx, viewer(ctx), in.ID, in.Body.Lease, lasting(in.Body.Seconds))
 		return &jobReply{j}, err
@@ -284,7 +284,7 @@ func (a *api) queueRoutes() {
 			"run. A queue can have at most 100 schedules (409).",
 	}, func(ctx context.Context, in *struct {
 		ScheduleInput
-		Body client.NewSchedule
+		Body apitypes.NewSchedule
 	}) (*scheduleReply, error) {
 		one, err := a.Jobs.SetSchedule(ctx, viewer(ctx), social.JobSchedule{Queue: in.Queue, Name: in.Name, Cron: in.Body.Cron, Zone: in.Body.Zone, Payload: in.Body.Payload})
 		return &scheduleReply{one}, err
@@ -308,9 +308,9 @@ func (a *api) workerTokenRoutes() {
 	}, func(ctx context.Context, in *struct {
 		QueueInput
 		Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original token. Keys are kept for at least two days."`
-		Body *client.NewWorkerToken
+		Body *apitypes.NewWorkerToken
 	}) (*bodyReply[social.WorkerToken], error) {
-		body := cmp.Or(in.Body, &client.NewWorkerToken{})
+		body := cmp.Or(in.Body, &apitypes.NewWorkerToken{})
 		return with(a.Jobs.NewToken(ctx, viewer(ctx), in.Queue, body.Description, in.Once))
 	})
 	register(a, account, huma.Operation{

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -31,7 +31,7 @@ func (a *api) keyRoutes() {
 	}, func(ctx context.Context, in *struct {
 		UserInput
 		Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original access key and its secret. Keys are kept for at least two days."`
-		Body *client.NewAccessKey
+		Body *apitypes.NewAccessKey
 	}) (*accessKeyReply, error) {
 		description := ""
 		if in.Body != nil {

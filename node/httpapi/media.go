@@ -12,7 +12,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/media"
 	"grapevine/services/social"
@@ -69,7 +69,7 @@ func (a *api) mediaRoutes() {
 		Summary: "Change the description of an upload, even after it is posted",
 	}, func(ctx context.Context, in *struct {
 		MediaInput
-		Body client.MediaPatch
+		Body apitypes.MediaPatch
 	}) (*mediaReply, error) {
 		m, err := a.Media.Describe(ctx, viewer(ctx), in.ID, in.Body.Description)
 		return &mediaReply{m}, err

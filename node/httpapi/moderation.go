@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -77,7 +77,7 @@ func (a *api) reportRoutes() {
 	register(a, keeper, moderating("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
 		func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.Cut{Limit: social.MaxUnread})
-			return &unreadReply{client.Unread{Count: len(open.Items)}}, err
+			return &unreadReply{apitypes.Unread{Count: len(open.Items)}}, err
 		})
 	register(a, keeper, moderating("moderate", http.MethodPost, "actions", "Act on a post, account or report; the user is told the action and reason, but not the moderator"),
 		func(ctx context.Context, in *struct {
@@ -115,13 +115,13 @@ func (a *api) reportRoutes() {
 		Description: "Only the operator can change an admin's role. An admin can step down.",
 	}, func(ctx context.Context, in *struct {
 		UserInput
-		Body client.NewRole
+		Body apitypes.NewRole
 	}) (*bodyReply[social.User], error) {
 		return with(a.Moderation.SetRole(ctx, viewer(ctx), in.User, in.Body.Role))
 	})
 }
 
-func (a *api) appeal(ctx context.Context, in *struct{ Body client.Appeal }) (*bodyReply[social.Report], error) {
+func (a *api) appeal(ctx context.Context, in *struct{ Body apitypes.Appeal }) (*bodyReply[social.Report], error) {
 	who, action := viewer(ctx), in.Body.Action
 	if who.Anonymous() {
 		var err error

@@ -6,7 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -33,7 +33,7 @@ const channelHelp = "A channel name has 1 to 64 characters of a-z, 0-9, period, 
 
 func (a *api) notificationRoutes() {
 	tags := []string{"notifications"}
-	register(a, account, replies[client.NotificationPage](a, huma.Operation{
+	register(a, account, replies[apitypes.NotificationPage](a, huma.Operation{
 		OperationID: "list-notifications", Method: http.MethodGet, Path: "/v1/notifications", Tags: tags,
 		Summary: "List your notifications, newest first", Description: notificationHelp,
 	}), a.notifications)
@@ -42,14 +42,14 @@ func (a *api) notificationRoutes() {
 		Summary: "Count your unread notifications, up to 100",
 	}, func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
 		n, err := a.Notifications.Unread(ctx, viewer(ctx))
-		return &unreadReply{client.Unread{Count: n}}, err
+		return &unreadReply{apitypes.Unread{Count: n}}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "read-notifications", Method: http.MethodPost, Path: "/v1/notifications/read", Tags: tags,
 		Summary: "Mark notifications as read on all your devices", DefaultStatus: http.StatusNoContent,
 		Description: "Marks everything up to the given notification. Notifications that arrive afterwards are unread, whatever their timestamp. An ID beyond " +
 			"the newest notification is treated as the newest.",
-	}, func(ctx context.Context, in *struct{ Body client.ReadUpTo }) (*struct{}, error) {
+	}, func(ctx context.Context, in *struct{ Body apitypes.ReadUpTo }) (*struct{}, error) {
 		return nil, a.Notifications.Read(ctx, viewer(ctx), in.Body.UpTo)
 	})
 	register(a, account, huma.Operation{
@@ -86,7 +86,7 @@ func (a *api) markerRoutes(tags []string) {
 		Description: "Setting the marker of `notifications` is the same as `POST /v1/notifications/read`, so it never moves back.",
 	}, func(ctx context.Context, in *struct {
 		Timeline string `path:"timeline" enum:"home,notifications"`
-		Body     client.NewMarker
+		Body     apitypes.NewMarker
 	}) (*bodyReply[social.Marker], error) {
 		return with(a.Notifications.Mark(ctx, viewer(ctx), in.Timeline, in.Body.LastReadID))
 	})
@@ -134,7 +134,7 @@ func (a *api) channelRoutes() {
 }
 
 type (
-	unreadReply      struct{ Body client.Unread }
+	unreadReply      struct{ Body apitypes.Unread }
 	preferencesReply struct {
 		Body social.NotificationPreferences
 	}
@@ -154,7 +154,7 @@ func (a *api) notifications(ctx context.Context, in *struct {
 
 func (a *api) publish(ctx context.Context, in *struct {
 	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original message. Keys are kept for at least two days."`
-	Body client.NewMessage
+	Body apitypes.NewMessage
 }) (*publishedReply, error) {
 	in.Body.Key = in.Key
 	m, err := a.Publishing.Message(ctx, viewer(ctx), social.NewChannelMessage(in.Body))

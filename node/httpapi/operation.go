@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -70,7 +70,7 @@ const schemaPrefix = "#/components/schemas/"
 // external scripts, and without links to schemas in replies.
 func (a *api) humaConfig() huma.Config {
 	registry := huma.NewMapRegistry(schemaPrefix, schemaName)
-	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[client.Problem]())
+	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[apitypes.Problem]())
 	format := huma.Format{Marshal: encodeJSON, Unmarshal: json.Unmarshal}
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{
@@ -126,7 +126,7 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 			"application": {Type: "http", Scheme: "bearer", Description: "An application key, from `grapevine applications create NAME`."},
 		},
 		Parameters: map[string]*huma.Param{
-			"Session": {Name: client.HeaderSession, In: "header", Schema: text,
+			"Session": {Name: apitypes.HeaderSession, In: "header", Schema: text,
 				Description: "The token from the latest response, or several tokens separated by commas. The response reflects the writes in these tokens, on any node."},
 			"IfNoneMatch": {Name: "If-None-Match", In: "header", Schema: text,
 				Description: "The ETag of an earlier response. If nothing has changed, the response is 304 with no body."},
@@ -136,7 +136,7 @@ func sharedComponents(schemas huma.Registry) *huma.Components {
 				Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"1", "2", "3", "all"}}},
 		},
 		Headers: map[string]*huma.Header{
-			"Session":         {Schema: text, Description: "Send it back as " + client.HeaderSession + " to read your own writes."},
+			"Session":         {Schema: text, Description: "Send it back as " + apitypes.HeaderSession + " to read your own writes."},
 			"ETag":            {Schema: text, Description: "Identifies this content. Send it as If-None-Match with your next request. Browsers do this automatically."},
 			"Copies":          {Schema: &huma.Schema{Type: huma.TypeInteger}, Description: "Durable copies of the write when it was acknowledged."},
 			"RateLimit":       {Schema: text, Description: "The remaining quota on this node, such as `\"posts\";a=5999;w=1`: at most `a` requests in the next `w` seconds. Sent only by rate-limited endpoints."},
@@ -226,15 +226,15 @@ func isPosting(op *huma.Operation) bool {
 // describe documents the shared parameters, headers and security of an operation.
 func describe(op *huma.Operation, need access) {
 	headers := map[string]*huma.Param{
-		client.HeaderSession:   {Ref: "#/components/headers/Session"},
-		client.HeaderRequestID: {Ref: "#/components/headers/RequestID"},
+		apitypes.HeaderSession:   {Ref: "#/components/headers/Session"},
+		apitypes.HeaderRequestID: {Ref: "#/components/headers/RequestID"},
 	}
 	if strings.HasPrefix(op.Path, "/v1/") && need != operator {
 		op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/Session"})
 		op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/Consistency"})
 		if isWrite(op) {
 			op.Parameters = append(op.Parameters, &huma.Param{Ref: "#/components/parameters/Durability"})
-			headers[client.HeaderCopies] = &huma.Param{Ref: "#/components/headers/Copies"}
+			headers[apitypes.HeaderCopies] = &huma.Param{Ref: "#/components/headers/Copies"}
 		}
 	}
 	if isPosting(op) || op.OperationID == "sign-up" {

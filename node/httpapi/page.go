@@ -7,7 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 	"grapevine/store"
 )
@@ -63,10 +63,10 @@ func whole[T any](items []T, err error) (*pageReply[T], error) {
 }
 
 // gatheredReply is a page for which all partitions were asked.
-type gatheredReply[T any] struct{ Body client.Gathered[T] }
+type gatheredReply[T any] struct{ Body apitypes.Gathered[T] }
 
 func gathered[T any](p social.Page[T], shards store.Coverage, err error) (*gatheredReply[T], error) {
-	return &gatheredReply[T]{client.Gathered[T]{Page: p, Shards: shards}}, err
+	return &gatheredReply[T]{apitypes.Gathered[T]{Page: p, Shards: shards}}, err
 }
 
 // bodyReply is one thing that huma encodes.

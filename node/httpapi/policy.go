@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/social"
 )
@@ -52,11 +52,11 @@ var forwarded = map[string]bool{}
 
 var cors = gateway.CORS{
 	RequestHeaders: strings.Join([]string{
-		"Authorization", "Content-Type", "If-None-Match", "Last-Event-ID", client.HeaderIdempotency, client.HeaderRequestID, client.HeaderSession,
+		"Authorization", "Content-Type", "If-None-Match", "Last-Event-ID", apitypes.HeaderIdempotency, apitypes.HeaderRequestID, apitypes.HeaderSession,
 		"Traceparent", "Tracestate",
 	}, ", "),
 	ReplyHeaders: strings.Join([]string{
-		"ETag", "Location", "RateLimit", "RateLimit-Policy", "Retry-After", client.HeaderCopies, client.HeaderRequestID, client.HeaderSession,
+		"ETag", "Location", "RateLimit", "RateLimit-Policy", "Retry-After", apitypes.HeaderCopies, apitypes.HeaderRequestID, apitypes.HeaderSession,
 	}, ", "),
 }
 

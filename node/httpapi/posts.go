@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -120,7 +120,7 @@ func hostOf(ctx context.Context) string {
 
 func (a *api) editPost(ctx context.Context, in *struct {
 	PostInput
-	Body client.PostPatch
+	Body apitypes.PostPatch
 }) (*postReply, error) {
 	patch := social.PostPatch{Media: in.Body.Media, ContentWarning: in.Body.ContentWarning, Sensitive: in.Body.Sensitive, Language: in.Body.Language, Host: hostOf(ctx)}
 	if in.Body.Text != "" {
@@ -148,7 +148,7 @@ func (a *api) markRoutes() {
 		Summary: "Vote in the poll of a post", Description: "Each account has one vote, and can change it until the poll ends. Votes are private.",
 	}, func(ctx context.Context, in *struct {
 		PostInput
-		Body client.Vote
+		Body apitypes.Vote
 	}) (*struct{}, error) {
 		return nil, a.Posts.Vote(ctx, viewer(ctx), in.ID, in.Body.Choices)
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 )
 
@@ -20,7 +20,7 @@ type probe struct {
 
 type probeReply struct{ Body probe }
 
-type readinessReply struct{ Body client.Readiness }
+type readinessReply struct{ Body apitypes.Readiness }
 
 // probeRoutes registers the endpoints for monitoring and the OpenAPI document.
 func (a *api) probeRoutes() {
@@ -60,7 +60,7 @@ func (a *api) ready(ctx context.Context, in *struct {
 	return &readinessReply{r}, nil
 }
 
-func unready(r client.Readiness, detail string) error {
+func unready(r apitypes.Readiness, detail string) error {
 	p := newProblem(gateway.NewError(gateway.Unavailable, "", detail))
 	p.Readiness = &r
 	return p

@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/search"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -41,9 +41,9 @@ func (a *api) searchRoutes() {
 		what social.SearchType
 		page reflect.Type
 	}{
-		{social.SearchPosts, reflect.TypeFor[client.FoundPostPage]()},
-		{social.SearchUsers, reflect.TypeFor[client.FoundUserPage]()},
-		{social.SearchTags, reflect.TypeFor[client.FoundTagPage]()},
+		{social.SearchPosts, reflect.TypeFor[apitypes.FoundPostPage]()},
+		{social.SearchUsers, reflect.TypeFor[apitypes.FoundUserPage]()},
+		{social.SearchTags, reflect.TypeFor[apitypes.FoundTagPage]()},
 	} {
 		schema := a.huma.OpenAPI().Components.Schemas.Schema(found.page, true, "")
 		page.OneOf = append(page.OneOf, schema)
@@ -107,7 +107,7 @@ type Trends interface {
 	Tags(ctx context.Context, limit int) ([]social.TrendingTag, store.Coverage, error)
 }
 
-type trendsReply struct{ Body client.Trends }
+type trendsReply struct{ Body apitypes.Trends }
 
 func (a *api) trendRoutes() {
 	register(a, visitor, huma.Operation{
@@ -120,6 +120,6 @@ func (a *api) trendRoutes() {
 		Limit int `query:"limit" minimum:"1" maximum:"100" default:"10" doc:"The maximum number of hashtags."`
 	}) (*trendsReply, error) {
 		tags, shards, err := a.Trends.Tags(ctx, in.Limit)
-		return &trendsReply{client.Trends{Items: tags, Shards: shards}}, err
+		return &trendsReply{apitypes.Trends{Items: tags, Shards: shards}}, err
 	})
 }

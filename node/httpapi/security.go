@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -33,7 +33,7 @@ type CodeInput struct {
 // ProofInput is the input of what a token alone may not do.
 type ProofInput struct {
 	UserInput
-	Body client.Proof
+	Body apitypes.Proof
 }
 
 // The paths that codes follow.
@@ -66,7 +66,7 @@ func (a *api) recoveryRoutes() {
 		Description: "A confirmation code is sent to the address. The previous address stays in effect until you confirm. The address is private, and several accounts can share it.",
 	}, func(ctx context.Context, in *struct {
 		UserInput
-		Body client.NewEmail
+		Body apitypes.NewEmail
 	}) (*struct{}, error) {
 		return nil, a.Security.SetEmail(ctx, viewer(ctx), in.User, in.Body.Password, in.Body.Email)
 	})
@@ -81,7 +81,7 @@ func (a *api) recoveryRoutes() {
 		Summary:     "Request a password reset code by email",
 		Description: "The response is the same whether or not the account or address exists. The code is valid for an hour.",
 		Errors:      []int{http.StatusInsufficientStorage},
-	}, func(ctx context.Context, in *struct{ Body client.LostPassword }) (*struct{}, error) {
+	}, func(ctx context.Context, in *struct{ Body apitypes.LostPassword }) (*struct{}, error) {
 		return nil, a.Security.AskForReset(ctx, in.Body.Username, in.Body.Email)
 	})
 	register(a, anyone, huma.Operation{
@@ -89,7 +89,7 @@ func (a *api) recoveryRoutes() {
 		Summary: "Reset your password with a code from an email or a moderator, and log out everywhere",
 	}, func(ctx context.Context, in *struct {
 		CodeInput
-		Body client.ResetPassword
+		Body apitypes.ResetPassword
 	}) (*struct{}, error) {
 		return nil, a.Security.Reset(ctx, in.Code, in.Body.New)
 	})
@@ -109,10 +109,10 @@ func (a *api) factorRoutes() {
 		Summary: "Finish two-factor setup with a code from the app; recovery codes are shown only once",
 	}, func(ctx context.Context, in *struct {
 		UserInput
-		Body client.Factor
-	}) (*bodyReply[client.RecoveryCodes], error) {
+		Body apitypes.Factor
+	}) (*bodyReply[apitypes.RecoveryCodes], error) {
 		codes, err := a.Security.EnableTwoFactor(ctx, viewer(ctx), in.User, in.Body.Code)
-		return with(client.RecoveryCodes{Codes: codes}, err)
+		return with(apitypes.RecoveryCodes{Codes: codes}, err)
 	})
 	register(a, account, huma.Operation{
 		OperationID: "disable-two-factor", Method: http.MethodPost, Path: path + "/disable", Tags: tags, DefaultStatus: http.StatusNoContent,

@@ -5,7 +5,7 @@ import (
 	"io"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/media"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -149,24 +149,24 @@ type Timelines interface {
 // Cluster returns the state of the cluster as the node sees it, and executes operators'
 // requests. Its errors are social.Errors.
 type Cluster interface {
-	Members(ctx context.Context) []client.Member
-	Ring(ctx context.Context) client.Ring
+	Members(ctx context.Context) []apitypes.Member
+	Ring(ctx context.Context) apitypes.Ring
 	// Partitions includes digests of the rows of local partitions if digest is set.
-	Partitions(ctx context.Context, digest bool) ([]client.Partition, error)
-	Health(ctx context.Context) client.Health
+	Partitions(ctx context.Context, digest bool) ([]apitypes.Partition, error)
+	Health(ctx context.Context) apitypes.Health
 	// Locate accepts an id, an @name, or any other string as a key.
-	Locate(ctx context.Context, key string) (client.Locate, error)
+	Locate(ctx context.Context, key string) (apitypes.Locate, error)
 	// Readiness reports whether the node serves, and whether the next node can be
 	// restarted.
-	Readiness(ctx context.Context) client.Readiness
+	Readiness(ctx context.Context) apitypes.Readiness
 
 	// Plan returns what data a change would move, without making it. Sized says to count
 	// each partition with its size, and not all with the mean.
-	Plan(ctx context.Context, ch client.Changes, sized bool) (client.Plan, error)
+	Plan(ctx context.Context, ch apitypes.Changes, sized bool) (apitypes.Plan, error)
 	// Leave starts to remove this node from the ring.
-	Leave(ctx context.Context) (client.Departure, error)
+	Leave(ctx context.Context) (apitypes.Departure, error)
 	// Forget removes another node, given its id or short id.
-	Forget(ctx context.Context, node string) (client.Departure, error)
+	Forget(ctx context.Context, node string) (apitypes.Departure, error)
 	// Repair starts a round of anti-entropy with all peers.
 	Repair(ctx context.Context) error
 }

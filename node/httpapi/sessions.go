@@ -6,14 +6,14 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
 type (
 	sessionReply struct{ Body social.Session }
-	currentReply struct{ Body client.CurrentSession }
-	renewedReply struct{ Body client.Token }
+	currentReply struct{ Body apitypes.CurrentSession }
+	renewedReply struct{ Body apitypes.Token }
 )
 
 // LogInInput names a log-in, in the path.
@@ -30,7 +30,7 @@ func (a *api) sessionRoutes() {
 			"not after a later code has been used. After five wrong codes in a row, on any nodes, you must wait 30 s (429); the delay doubles " +
 			"with each further failure, up to an hour. An account that is suspended or awaiting approval gets a 403 with the reason.",
 		Errors: []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests},
-	}, func(ctx context.Context, in *struct{ Body client.Login }) (*sessionReply, error) {
+	}, func(ctx context.Context, in *struct{ Body apitypes.Login }) (*sessionReply, error) {
 		s, err := a.Users.LogIn(ctx, in.Body.Username, in.Body.Password, in.Body.Code, deviceOf(ctx, in.Body.Device))
 		return &sessionReply{s}, err
 	})
@@ -40,7 +40,7 @@ func (a *api) sessionRoutes() {
 	}, func(ctx context.Context, _ *struct{}) (*currentReply, error) {
 		who := viewer(ctx)
 		u, err := a.Users.Get(ctx, who.User)
-		return &currentReply{client.CurrentSession{User: u, ExpiresAt: who.Expires}}, err
+		return &currentReply{apitypes.CurrentSession{User: u, ExpiresAt: who.Expires}}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "renew-session", Method: http.MethodPost, Path: "/v1/sessions/current/renew", Tags: tags,
@@ -48,7 +48,7 @@ func (a *api) sessionRoutes() {
 		Description: "The old token stays valid until it expires, so a lost response does no harm. Logging out revokes both.",
 	}, func(ctx context.Context, _ *struct{}) (*renewedReply, error) {
 		token, expires, err := a.Users.Renew(ctx, viewer(ctx), deviceOf(ctx, ""))
-		return &renewedReply{client.Token{Token: token, ExpiresAt: expires}}, err
+		return &renewedReply{apitypes.Token{Token: token, ExpiresAt: expires}}, err
 	})
 	register(a, account, huma.Operation{
 		OperationID: "list-sessions", Method: http.MethodGet, Path: "/v1/sessions", Tags: tags,

@@ -11,7 +11,7 @@ import (
 
 	"github.com/coder/websocket"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 )
 
@@ -80,7 +80,7 @@ func checkHandshake(r *http.Request) error {
 
 func (s *socket) done() context.Context { return s.gone }
 
-func (s *socket) write(events []client.StreamEvent) error {
+func (s *socket) write(events []apitypes.StreamEvent) error {
 	for _, e := range events {
 		frame, err := json.Marshal(e)
 		if err != nil {

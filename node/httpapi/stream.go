@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/live"
 	"grapevine/services/social"
@@ -67,7 +67,7 @@ func (a *api) streamRoutes() {
 			{Name: "types", In: "query", Schema: text, Description: "The types of event to send, separated by commas: post, notification, message, post.updated, post.deleted, post.counts. Defaults to the first three."},
 			{Name: "last_event_id", In: "query", Schema: text, Description: "The same as Last-Event-ID, for clients that cannot set headers."},
 			{Name: "access_token", In: "query", Schema: text, Description: "The token, for clients that cannot set headers."},
-			{Name: client.HeaderLastEventID, In: "header", Schema: text, Description: "The ID of the last event received, from any node."},
+			{Name: apitypes.HeaderLastEventID, In: "header", Schema: text, Description: "The ID of the last event received, from any node."},
 		},
 		Responses: map[string]*huma.Response{
 			"200": {Description: "A stream of events, open until the client closes it.", Content: map[string]*huma.MediaType{eventStream: {Schema: a.eventSchema()}}},
@@ -80,7 +80,7 @@ const eventStream = "text/event-stream"
 // live serves a stream.
 func (a *api) live(x *exchange) error {
 	query := x.r.URL.Query()
-	after := x.r.Header.Get(client.HeaderLastEventID)
+	after := x.r.Header.Get(apitypes.HeaderLastEventID)
 	if after == "" {
 		after = query.Get("last_event_id")
 	}
@@ -123,13 +123,13 @@ func typesOf(query url.Values) []string {
 }
 
 func badEvent() error {
-	return gateway.NewError(gateway.BadRequest, client.HeaderLastEventID, "is not a valid event ID; send the ID of the last event that you received, or omit it to start a new stream")
+	return gateway.NewError(gateway.BadRequest, apitypes.HeaderLastEventID, "is not a valid event ID; send the ID of the last event that you received, or omit it to start a new stream")
 }
 
 // eventSink sends events to a client. A call fails if the client accepts nothing for
 // gateway.StallTimeout.
 type eventSink interface {
-	write(events []client.StreamEvent) error
+	write(events []apitypes.StreamEvent) error
 	beat() error
 	// done returns a context that ends when the client disconnects.
 	done() context.Context
@@ -174,9 +174,9 @@ func (x *exchange) pass(s Stream, out eventSink) error {
 
 // writeEvents encodes events and sends them.
 func (x *exchange) writeEvents(out eventSink, events ...live.Event) (err error) {
-	encoded := make([]client.StreamEvent, len(events))
+	encoded := make([]apitypes.StreamEvent, len(events))
 	for i, e := range events {
-		encoded[i] = client.StreamEvent{ID: x.api.seals.seal(e.ID, eventOf), Event: string(e.Kind), Channel: e.Channel, User: x.who.User}
+		encoded[i] = apitypes.StreamEvent{ID: x.api.seals.seal(e.ID, eventOf), Event: string(e.Kind), Channel: e.Channel, User: x.who.User}
 		if post, ok := e.Data.(*social.Post); ok {
 			encoded[i].Data, err = x.api.Encoder.encode(post)
 		} else {
@@ -223,7 +223,7 @@ func (w *eventWriter) close(string) {}
 
 func (w *eventWriter) beat() error { return w.send([]byte(":\n\n")) }
 
-func (w *eventWriter) write(events []client.StreamEvent) error {
+func (w *eventWriter) write(events []apitypes.StreamEvent) error {
 	if w.x.Status() == 0 {
 		h := w.x.Header()
 		h.Set("Content-Type", eventStream)
@@ -256,7 +256,7 @@ func (w *eventWriter) send(b []byte) error {
 
 // appendEvent appends an event in the format of server-sent events, with its
 // channel and the user in the data. Go encodes JSON without line breaks.
-func appendEvent(b []byte, e client.StreamEvent) []byte {
+func appendEvent(b []byte, e apitypes.StreamEvent) []byte {
 	if e.ID != "" {
 		b = append(append(append(b, "id: "...), e.ID...), '\n')
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -83,7 +83,7 @@ func (a *api) timelineRoutes() {
 	}) (*rawReply, error) {
 		return a.pageOfPosts(a.Timelines.Tagged(ctx, viewer(ctx), in.Of, in.filter(in.Author, ""), in.cut()))
 	})
-	register(a, visitor, replies[client.PublicPage](a, huma.Operation{
+	register(a, visitor, replies[apitypes.PublicPage](a, huma.Operation{
 		OperationID: "public-timeline", Method: http.MethodGet, Path: "/v1/timelines/public", Tags: tags,
 		Summary: "List all public posts, without reposts, newest first", Description: directions,
 	}), a.publicTimeline)

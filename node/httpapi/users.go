@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -19,8 +19,8 @@ type UserInput struct {
 
 type (
 	userReply    struct{ Body social.User }
-	accountReply struct{ Body client.Account }
-	usersReply   struct{ Body client.UsersPage }
+	accountReply struct{ Body apitypes.Account }
+	usersReply   struct{ Body apitypes.UsersPage }
 )
 
 func (a *api) userRoutes() {
@@ -103,20 +103,20 @@ func (a *api) listUsers(ctx context.Context, in *struct {
 		if len(ids) > 0 {
 			users, err = a.Users.GetMany(ctx, ids)
 		}
-		return &usersReply{client.UsersPage{Page: social.Page[social.User]{Items: users}}}, err
+		return &usersReply{apitypes.UsersPage{Page: social.Page[social.User]{Items: users}}}, err
 	}
 	p, shards, err := a.Users.List(ctx, in.cut())
-	return &usersReply{client.UsersPage{Page: p, Shards: shards}}, err
+	return &usersReply{apitypes.UsersPage{Page: p, Shards: shards}}, err
 }
 
 type signUpReply struct {
 	Location string `header:"Location" doc:"The account's URL."`
-	Body     client.SignedUp
+	Body     apitypes.SignedUp
 }
 
 func (a *api) signUp(ctx context.Context, in *struct {
 	Key  string `header:"Idempotency-Key" maxLength:"128" doc:"Any secret string you choose. Repeating a request with the same key, username and password, on any node, logs in to the original account."`
-	Body client.SignUp
+	Body apitypes.SignUp
 }) (*signUpReply, error) {
 	in.Body.Key, in.Body.Device = in.Key, deviceOf(ctx, in.Body.Device)
 	s, err := a.Users.Create(ctx, social.NewUser(in.Body))
@@ -125,7 +125,7 @@ func (a *api) signUp(ctx context.Context, in *struct {
 	}
 	return &signUpReply{
 		Location: "/v1/users/" + s.User.ID,
-		Body:     client.SignedUp{User: s.User, Session: client.Token{Token: s.Token, ExpiresAt: s.ExpiresAt}},
+		Body:     apitypes.SignedUp{User: s.User, Session: apitypes.Token{Token: s.Token, ExpiresAt: s.ExpiresAt}},
 	}, nil
 }
 
@@ -139,7 +139,7 @@ func (a *api) updateUser(ctx context.Context, in *struct {
 
 func (a *api) getUser(ctx context.Context, in *UserInput) (*accountReply, error) {
 	u, err := a.Users.Get(ctx, in.User)
-	reply := &accountReply{client.Account{User: u}}
+	reply := &accountReply{apitypes.Account{User: u}}
 	if err == nil {
 		reply.Body.RelationCounts, err = a.Graph.Counts(ctx, u.ID)
 	}
@@ -151,7 +151,7 @@ func (a *api) getUser(ctx context.Context, in *UserInput) (*accountReply, error)
 
 func (a *api) setPassword(ctx context.Context, in *struct {
 	UserInput
-	Body client.NewPassword
+	Body apitypes.NewPassword
 }) (*struct{}, error) {
 	return nil, a.Users.SetPassword(ctx, viewer(ctx), in.User, in.Body.Current, in.Body.New)
 }

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/platform/delivery"
 )
 
@@ -83,7 +83,7 @@ func (p *Poster) Send(ctx context.Context, r delivery.Request) (delivery.Reply, 
 	}
 	defer reply.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(reply.Body, maxReply)) // for the connection to be used again
-	return delivery.Reply{Status: reply.StatusCode, RetryAfter: client.RetryAfter(reply.Header)}, nil
+	return delivery.Reply{Status: reply.StatusCode, RetryAfter: apitypes.RetryAfter(reply.Header)}, nil
 }
 
 // Close closes idle connections. Requests in flight end with their contexts.

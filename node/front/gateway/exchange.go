@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/trace"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/store"
@@ -57,7 +57,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	defer x.finish()
 
 	h := w.Header()
-	h.Set(client.HeaderRequestID, x.ID())
+	h.Set(apitypes.HeaderRequestID, x.ID())
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Content-Type-Options", "nosniff")
 	x.allowOrigin()
@@ -99,7 +99,7 @@ func (x *Exchange) reads() bool {
 
 // requestID returns the client's request id if it is safe to log, or else a new one.
 func (x *Exchange) requestID() string {
-	id := x.Request.Header.Get(client.HeaderRequestID)
+	id := x.Request.Header.Get(apitypes.HeaderRequestID)
 	if x.arrival != nil {
 		id = x.arrival.request.ID
 	}
@@ -115,9 +115,9 @@ func (x *Exchange) resumeSession() error {
 		return nil
 	}
 	// A browser joins headers of one name with commas. A token has none.
-	for token := range strings.SplitSeq(strings.Join(x.Request.Header.Values(client.HeaderSession), ","), ",") {
+	for token := range strings.SplitSeq(strings.Join(x.Request.Header.Values(apitypes.HeaderSession), ","), ",") {
 		if token = strings.TrimSpace(token); token != "" && x.store.Resume(token) != nil {
-			return NewError(BadRequest, client.HeaderSession, "invalid session token; send the one from the latest response, or none")
+			return NewError(BadRequest, apitypes.HeaderSession, "invalid session token; send the one from the latest response, or none")
 		}
 	}
 	return nil
@@ -146,9 +146,9 @@ func (x *Exchange) WriteHeader(status int) {
 	if x.status == 0 {
 		x.status = status
 		x.shareSession()
-		x.Header().Set(client.HeaderSession, x.store.Token())
+		x.Header().Set(apitypes.HeaderSession, x.store.Token())
 		if copies, wrote := x.store.Copies(); wrote {
-			x.Header().Set(client.HeaderCopies, strconv.Itoa(copies))
+			x.Header().Set(apitypes.HeaderCopies, strconv.Itoa(copies))
 		}
 	}
 	x.w.WriteHeader(status)

@@ -3,7 +3,7 @@ package mastodon
 import (
 	"context"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -66,7 +66,7 @@ func (f *Front) createList(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return renderList(f.Lists.Create(c.ctx, c.who, social.NewList{Title: title, Key: c.Request.Header.Get(client.HeaderIdempotency)}))
+	return renderList(f.Lists.Create(c.ctx, c.who, social.NewList{Title: title, Key: c.Request.Header.Get(apitypes.HeaderIdempotency)}))
 }
 
 func (f *Front) updateList(c *call) (any, error) {

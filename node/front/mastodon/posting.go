@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/social"
 )
 
@@ -70,7 +70,7 @@ func (f *Front) createStatus(c *call) (any, error) {
 func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err error) {
 	n = social.NewPost{
 		Text: in.Status, ContentWarning: in.SpoilerText, Sensitive: in.Sensitive != nil && *in.Sensitive, Language: in.Language,
-		ReplyTo: in.InReplyToID, Quote: in.QuotedID, Media: in.MediaIDs, Key: c.Request.Header.Get(client.HeaderIdempotency),
+		ReplyTo: in.InReplyToID, Quote: in.QuotedID, Media: in.MediaIDs, Key: c.Request.Header.Get(apitypes.HeaderIdempotency),
 		NotSensitive: in.Sensitive != nil && !*in.Sensitive, Host: c.postingHost(),
 		ToMentions: in.Visibility == "" || in.Visibility == private, // apps have no other way to address a post
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/front/gateway"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
@@ -45,10 +45,10 @@ func (f *Front) handle(pattern string, need access, scope string, serve handler)
 
 var cors = gateway.CORS{
 	RequestHeaders: strings.Join([]string{
-		"Authorization", "Content-Type", "Cache-Control", "X-Requested-With", client.HeaderIdempotency, client.HeaderRequestID, client.HeaderSession,
+		"Authorization", "Content-Type", "Cache-Control", "X-Requested-With", apitypes.HeaderIdempotency, apitypes.HeaderRequestID, apitypes.HeaderSession,
 	}, ", "),
 	ReplyHeaders: strings.Join([]string{
-		"Link", "Retry-After", "X-RateLimit-Limit", "X-RateLimit-Remaining", "X-RateLimit-Reset", client.HeaderCopies, client.HeaderRequestID, client.HeaderSession,
+		"Link", "Retry-After", "X-RateLimit-Limit", "X-RateLimit-Remaining", "X-RateLimit-Reset", apitypes.HeaderCopies, apitypes.HeaderRequestID, apitypes.HeaderSession,
 	}, ", "),
 }
 

@@ -5,13 +5,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Problems returns what is wrong with the backups: none could be made yet, or the newest is
 // older than two intervals. Only nodes that are to take them report it. Why is in the log,
 // which anybody may not read.
-func (w *Worker) Problems() []client.HealthProblem {
+func (w *Worker) Problems() []apitypes.HealthProblem {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	what := "the last backup of the cluster is from " + w.last.UTC().Format("2006-01-02 15:04 UTC")
@@ -25,8 +25,8 @@ func (w *Worker) Problems() []client.HealthProblem {
 	case w.cfg.Now().Sub(w.last) <= 2*w.cfg.Every:
 		return nil
 	}
-	return []client.HealthProblem{{
-		What: what, Do: "check the node's log for the cause; the backup is retried automatically", Severity: client.HealthDegraded,
+	return []apitypes.HealthProblem{{
+		What: what, Do: "check the node's log for the cause; the backup is retried automatically", Severity: apitypes.HealthDegraded,
 	}}
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Broken links between nodes that answer here are one problem of the cluster if it falls
@@ -15,14 +15,14 @@ import (
 const mend = "check the network between their --p2p and --gossip addresses (TCP, and UDP for gossip), and that --advertise is a host that the others can reach"
 
 // apart returns findings for nodes that answer here but cannot reach each other.
-func (s Reports) apart() (found []client.Finding) {
+func (s Reports) apart() (found []apitypes.Finding) {
 	if sides := s.sides(); len(sides) > 1 {
 		var names []string
 		for _, side := range sides {
 			names = append(names, strings.Join(side, " "))
 		}
-		return []client.Finding{{
-			Severity: client.HealthFailing, Do: mend, Follows: s.takenForDown(s.Nodes, s.Nodes),
+		return []apitypes.Finding{{
+			Severity: apitypes.HealthFailing, Do: mend, Follows: s.takenForDown(s.Nodes, s.Nodes),
 			What: "the network is split into groups that cannot reach each other: " + strings.Join(names, " | "),
 		}}
 	}
@@ -30,7 +30,7 @@ func (s Reports) apart() (found []client.Finding) {
 		for _, b := range s.Nodes[i+1:] {
 			if what := s.parted(a, b); what != "" {
 				pair := []View{a, b}
-				found = append(found, client.Finding{What: what, Do: mend, Follows: s.takenForDown(pair, pair)})
+				found = append(found, apitypes.Finding{What: what, Do: mend, Follows: s.takenForDown(pair, pair)})
 			}
 		}
 	}

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // foreigners finds nodes that have the same secret but created or joined another cluster.
 // --join does not move them to this one. The smaller of two clusters is the mistake.
-func (s Reports) foreigners() (found []client.Finding) {
+func (s Reports) foreigners() (found []apitypes.Finding) {
 	here := 0
 	others := map[string][]View{}
 	for _, v := range s.Nodes {
@@ -28,13 +28,13 @@ func (s Reports) foreigners() (found []client.Finding) {
 		if len(there) > 1 {
 			are = "are in contact, but are members"
 		}
-		f := client.Finding{
+		f := apitypes.Finding{
 			What: fmt.Sprintf("%s %s of another cluster, %s", listed(there), are, cluster),
 			Do: fmt.Sprintf("to move a node to this cluster, start it with --join %s and an empty --data directory, which discards its current data; to keep "+
 				"it separate, start it without --join and with its own secret", s.address()),
 		}
 		if here < len(there) {
-			f.Severity = client.HealthFailing
+			f.Severity = apitypes.HealthFailing
 			f.What = fmt.Sprintf("the queried node is in its own cluster, %s, not in the cluster of its peers, %s: %s", s.Ring.Cluster, cluster, listed(there))
 			f.Do = fmt.Sprintf("do not change the other nodes. Start the queried node with --join %s and an empty --data directory, which discards the writes that it accepted on its own", cmp.Or(there[0].Member.Gossip, "HOST:PORT"))
 		}
@@ -54,7 +54,7 @@ func (s Reports) address() string {
 }
 
 // divided finds nodes with different views of the ring.
-func (s Reports) divided() []client.Finding {
+func (s Reports) divided() []apitypes.Finding {
 	sides := map[string][]string{}
 	for _, v := range s.Nodes {
 		if v.Err == nil && v.Digest != "" && !s.foreign(v) {
@@ -69,7 +69,7 @@ func (s Reports) divided() []client.Finding {
 		parts = append(parts, strings.Join(ids, " "))
 	}
 	slices.Sort(parts)
-	return []client.Finding{{
+	return []apitypes.Finding{{
 		What: "nodes disagree on who is in the ring: " + strings.Join(parts, " | "),
 		Do:   "check again in a few seconds; if this persists, fix the network between the two sides",
 	}}
@@ -77,9 +77,9 @@ func (s Reports) divided() []client.Finding {
 
 // complaints returns the problems that nodes report themselves, each once, with all nodes
 // that report it.
-func (s Reports) complaints() (found []client.Finding) {
-	by := map[client.HealthProblem][]string{}
-	var first []client.HealthProblem
+func (s Reports) complaints() (found []apitypes.Finding) {
+	by := map[apitypes.HealthProblem][]string{}
+	var first []apitypes.HealthProblem
 	for _, v := range s.Nodes {
 		for _, p := range v.Health.Problems {
 			if s.explained(v, p) {
@@ -96,20 +96,20 @@ func (s Reports) complaints() (found []client.Finding) {
 		if len(by[p]) > 1 {
 			who = "nodes"
 		}
-		found = append(found, client.Finding{
+		found = append(found, apitypes.Finding{
 			Severity: p.Severity, What: fmt.Sprintf("%s %s: %s", who, strings.Join(by[p], ", "), p.What), Do: p.Do,
 		})
 	}
 	for _, v := range s.Nodes {
-		if Counts(v.Member) && v.Err == nil && v.Health.Status != client.HealthOK && len(v.Health.Problems) == 0 {
-			found = append(found, client.Finding{What: fmt.Sprintf("node %s reports that it is %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "check its log"})
+		if Counts(v.Member) && v.Err == nil && v.Health.Status != apitypes.HealthOK && len(v.Health.Problems) == 0 {
+			found = append(found, apitypes.Finding{What: fmt.Sprintf("node %s reports that it is %s", short(v), cmp.Or(v.Health.Status, "nothing")), Do: "check its log"})
 		}
 	}
 	return found
 }
 
 // thin finds the partitions that have fewer complete copies than they should.
-func (s Reports) thin() (found []client.Finding) {
+func (s Reports) thin() (found []apitypes.Finding) {
 	want := min(s.Ring.Copies, s.active())
 	silent := s.silentNodes()
 	var none, few []int
@@ -123,14 +123,14 @@ func (s Reports) thin() (found []client.Finding) {
 		}
 	}
 	if len(none) > 0 {
-		found = append(found, client.Finding{
-			Severity: client.HealthFailing,
+		found = append(found, apitypes.Finding{
+			Severity: apitypes.HealthFailing,
 			What:     fmt.Sprintf("no reachable node has a complete copy of %s: %s", Count(len(none), "partition"), firstFew(none)),
 			Do:       "bring back the nodes that are down; until then that data cannot be read",
 		})
 	}
 	if len(few) > 0 {
-		found = append(found, client.Finding{
+		found = append(found, apitypes.Finding{
 			What: fmt.Sprintf("%s with fewer than %s: %s", Count(len(few), "partition"), Count(want, "complete copy"), firstFew(few)),
 			Do:   "bring back the nodes that are down; nodes that are catching up only need time",
 		})

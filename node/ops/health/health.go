@@ -10,25 +10,25 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Reports holds the reports of all nodes from about the same time.
 type Reports struct {
-	Ring   client.Ring // as the asked node sees it
-	Owners [][]string  // of each partition, the first owner first, as the asked node sees them
-	Nodes  []View      // by id
+	Ring   apitypes.Ring // as the asked node sees it
+	Owners [][]string    // of each partition, the first owner first, as the asked node sees them
+	Nodes  []View        // by id
 }
 
 // View is what is known of one node: how the asked node sees it and, if it answers, how
 // it sees itself and the others.
 type View struct {
-	Member client.Member // as the asked node sees it
+	Member apitypes.Member // as the asked node sees it
 	// Err is the reason why the node does not answer, worded as the end of a sentence
 	// that begins with the node's name; nil if it answers.
 	Err error
 
-	Health  client.Health
+	Health  apitypes.Health
 	Cluster string    // the cluster it is in, "" if unknown
 	Digest  string    // of its ring view, "" if unknown
 	Sees    []Contact // the other members of the ring
@@ -38,10 +38,10 @@ type View struct {
 }
 
 // Contact is how one node sees another member of the ring.
-type Contact = client.Contact
+type Contact = apitypes.Contact
 
 // ViewOf returns what a node's report tells of its health.
-func ViewOf(r client.NodeReport) View {
+func ViewOf(r apitypes.NodeReport) View {
 	v := View{Member: r.Member, Sees: r.Sees}
 	if r.Health == nil {
 		v.Err = errors.New(cmp.Or(r.Error, "it does not answer"))
@@ -53,7 +53,7 @@ func ViewOf(r client.NodeReport) View {
 
 // Contacts converts a node's list of members to its contacts: the other members of its
 // ring.
-func Contacts(members []client.Member) []Contact {
+func Contacts(members []apitypes.Member) []Contact {
 	out := []Contact{}
 	for _, m := range members {
 		if !m.Self && Counts(m) {
@@ -67,16 +67,16 @@ func Contacts(members []client.Member) []Contact {
 const Gone = "gone"
 
 // Counts reports whether a node is a member of the ring, so that its absence matters.
-func Counts(m client.Member) bool { return m.RingState != Gone && m.RingState != "" }
+func Counts(m apitypes.Member) bool { return m.RingState != Gone && m.RingState != "" }
 
 // Of returns the health of a cluster. Its lists are never nil.
-func Of(s Reports) client.ClusterHealth {
-	v := client.ClusterHealth{Problems: []client.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
+func Of(s Reports) apitypes.ClusterHealth {
+	v := apitypes.ClusterHealth{Problems: []apitypes.Finding{}, Notes: s.notes(), UnderWay: s.underWay(), WhyNot: s.unspared()}
 	v.Problems = append(v.Problems, slices.Concat(s.silent(), s.foreigners(), s.apart(), s.divided(), s.complaints(), s.thin())...)
 	for i := range v.Problems {
-		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, client.HealthDegraded)
+		v.Problems[i].Severity = cmp.Or(v.Problems[i].Severity, apitypes.HealthDegraded)
 	}
-	slices.SortStableFunc(v.Problems, func(a, b client.Finding) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(v.Problems, func(a, b apitypes.Finding) int { return rank(a) - rank(b) })
 	v.Well = len(v.Problems) == 0
 	v.SafeToRestartNext = len(v.WhyNot) == 0
 	s.call(&v)
@@ -84,8 +84,8 @@ func Of(s Reports) client.ClusterHealth {
 }
 
 // rank returns the sort order of a finding, the worst first.
-func rank(f client.Finding) int {
-	if f.Severity == client.HealthFailing {
+func rank(f apitypes.Finding) int {
+	if f.Severity == apitypes.HealthFailing {
 		return 0
 	}
 	return 1

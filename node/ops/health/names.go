@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Names puts what people call the nodes in the place of their short ids. Nodes report one
@@ -17,7 +17,7 @@ type Names struct {
 }
 
 // NamesOf returns the names of members.
-func NamesOf(members []client.Member) Names {
+func NamesOf(members []apitypes.Member) Names {
 	n := Names{called: map[string]string{}, places: map[string]string{}}
 	var ids []string
 	for _, m := range members {
@@ -59,8 +59,8 @@ func (n Names) replace(text string, places map[string]string) string {
 }
 
 // call puts names into the findings.
-func (s Reports) call(v *client.ClusterHealth) {
-	members := make([]client.Member, len(s.Nodes))
+func (s Reports) call(v *apitypes.ClusterHealth) {
+	members := make([]apitypes.Member, len(s.Nodes))
 	for i, n := range s.Nodes {
 		members[i] = n.Member
 	}

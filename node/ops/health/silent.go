@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Nodes that do not answer are one problem. Its consequences, such as complaints of other
@@ -13,7 +13,7 @@ import (
 
 // silent finds the nodes that do not answer. If they are the greater part, the asked node
 // suspects itself; if they are half of all, nobody can know which half is cut off.
-func (s Reports) silent() []client.Finding {
+func (s Reports) silent() []apitypes.Finding {
 	members := 0
 	var asked *View
 	for i, v := range s.Nodes {
@@ -29,7 +29,7 @@ func (s Reports) silent() []client.Finding {
 	if asked == nil || 2*reached > members || len(silent) == 0 {
 		return s.silentOnes(silent)
 	}
-	f := client.Finding{Severity: client.HealthFailing, Follows: s.follows(silent)}
+	f := apitypes.Finding{Severity: apitypes.HealthFailing, Follows: s.follows(silent)}
 	switch {
 	case members == 2:
 		other := short(silent[0])
@@ -47,7 +47,7 @@ func (s Reports) silent() []client.Finding {
 		f.Follows = append([]string{"it cannot reach " + listed(silent)}, f.Follows...)
 	}
 	f.Do += s.moved(silent)
-	return []client.Finding{f}
+	return []apitypes.Finding{f}
 }
 
 // moved returns what to do about nodes that the asked one has not met since it started:
@@ -71,14 +71,14 @@ func (s Reports) silentNodes() (out []View) {
 
 // silentOnes returns a finding for all nodes that are down, and one for each that others
 // reach although it does not answer here.
-func (s Reports) silentOnes(silent []View) (found []client.Finding) {
+func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
 	var down []View
 	for _, v := range silent {
 		if !s.Alive(v.Member.ID) {
 			down = append(down, v)
 			continue
 		}
-		found = append(found, client.Finding{
+		found = append(found, apitypes.Finding{
 			What:    fmt.Sprintf("node %s is alive, but %v", short(v), v.Err),
 			Do:      "check its log, and the network path to it",
 			Follows: s.follows([]View{v}),
@@ -87,7 +87,7 @@ func (s Reports) silentOnes(silent []View) (found []client.Finding) {
 	if len(down) == 0 {
 		return found
 	}
-	f := client.Finding{Follows: s.follows(down)}
+	f := apitypes.Finding{Follows: s.follows(down)}
 	if len(down) == 1 {
 		f.What = listed(down) + " is down or cut off"
 		f.Do = fmt.Sprintf("start it again with the same --data and secret or, if it is running, fix the network to it; it then catches up automatically. If "+
@@ -99,9 +99,9 @@ func (s Reports) silentOnes(silent []View) (found []client.Finding) {
 	}
 	f.Do += s.moved(down)
 	if s.lost(down) != "" {
-		f.Severity = client.HealthFailing
+		f.Severity = apitypes.HealthFailing
 	}
-	return append([]client.Finding{f}, found...)
+	return append([]apitypes.Finding{f}, found...)
 }
 
 // follows returns the consequences of the absence of nodes.
@@ -133,7 +133,7 @@ func downPrefix(short string) string { return "node " + short + " is down: " }
 
 // explained reports whether a node's complaint about another is covered by a finding: the
 // other does not answer here either, or the link between them is broken.
-func (s Reports) explained(by View, p client.HealthProblem) bool {
+func (s Reports) explained(by View, p apitypes.HealthProblem) bool {
 	unserved := strings.HasPrefix(p.What, unservedPrefix)
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return (unserved || strings.HasPrefix(p.What, downPrefix(short(v)))) && (s.isSilent(v) || s.misses(by, v))

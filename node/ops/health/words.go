@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Count formats a number of things: "1 copy", "2 copies".
@@ -34,8 +34,8 @@ func Size(bytes int64) string {
 }
 
 // Numbers formats the format numbers of a build.
-func Numbers(f client.Formats) string {
-	if f == (client.Formats{}) {
+func Numbers(f apitypes.Formats) string {
+	if f == (apitypes.Formats{}) {
 		return "none numbered"
 	}
 	return fmt.Sprintf("data %d, wire %d, rules %d", f.Data, f.Wire, f.Rules)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // maxEvents bounds the events that a node remembers. The oldest go first.
@@ -16,21 +16,21 @@ const maxEvents = 200
 // events finds out what happened by comparing each look at the cluster with the one before.
 type events struct {
 	node    string
-	all     []client.Event
-	members map[string]client.Member // nil before the first look
-	wrong   map[string]string        // problems at the last look, by their text without digits
-	cut     bool                     // this node has lost half of all or more
+	all     []apitypes.Event
+	members map[string]apitypes.Member // nil before the first look
+	wrong   map[string]string          // problems at the last look, by their text without digits
+	cut     bool                       // this node has lost half of all or more
 }
 
 func (e *events) add(now time.Time, kind, about, format string, args ...any) {
 	if len(e.all) >= maxEvents {
 		e.all = slices.Delete(e.all, 0, len(e.all)-maxEvents+1)
 	}
-	e.all = append(e.all, client.Event{At: now.UTC(), Node: e.node, Kind: kind, About: about, What: fmt.Sprintf(format, args...)})
+	e.all = append(e.all, apitypes.Event{At: now.UTC(), Node: e.node, Kind: kind, About: about, What: fmt.Sprintf(format, args...)})
 }
 
-func (e *events) look(now time.Time, members []client.Member, problems []client.HealthProblem) {
-	seen := map[string]client.Member{}
+func (e *events) look(now time.Time, members []apitypes.Member, problems []apitypes.HealthProblem) {
+	seen := map[string]apitypes.Member{}
 	for _, m := range members {
 		seen[m.ID] = m
 		if was, known := e.members[m.ID]; e.members != nil && m.ID != e.node {
@@ -42,24 +42,24 @@ func (e *events) look(now time.Time, members []client.Member, problems []client.
 	e.complain(now, problems)
 }
 
-func inRing(m client.Member) bool { return m.RingState != "" && m.RingState != "gone" }
+func inRing(m apitypes.Member) bool { return m.RingState != "" && m.RingState != "gone" }
 
-func (e *events) compare(now time.Time, was, is client.Member, known bool) {
+func (e *events) compare(now time.Time, was, is apitypes.Member, known bool) {
 	name := cmp.Or(is.Name, is.Short)
 	switch {
 	case inRing(is) && !inRing(was):
-		e.add(now, client.EventJoined, is.ID, "%s joined", name)
+		e.add(now, apitypes.EventJoined, is.ID, "%s joined", name)
 	case inRing(was) && !inRing(is):
-		e.add(now, client.EventLeft, is.ID, "%s left the ring", name)
+		e.add(now, apitypes.EventLeft, is.ID, "%s left the ring", name)
 	case known && inRing(is) && was.Alive && !is.Alive:
-		e.add(now, client.EventDown, is.ID, "%s stopped answering", name)
+		e.add(now, apitypes.EventDown, is.ID, "%s stopped answering", name)
 	case known && inRing(is) && !was.Alive && is.Alive:
-		e.add(now, client.EventUp, is.ID, "%s is answering again", name)
+		e.add(now, apitypes.EventUp, is.ID, "%s is answering again", name)
 	}
 }
 
 // count notes when this node loses half of all or more, and when it has them back.
-func (e *events) count(now time.Time, members []client.Member) {
+func (e *events) count(now time.Time, members []apitypes.Member) {
 	all, alive := 0, 0
 	for _, m := range members {
 		if inRing(m) {
@@ -72,17 +72,17 @@ func (e *events) count(now time.Time, members []client.Member) {
 	cut := alive < all && 2*alive <= all
 	switch {
 	case cut && !e.cut && 2*alive == all:
-		e.add(now, client.EventSplit, e.node, "this node reaches only %d of %d nodes: it cannot tell which half is cut off", alive, all)
+		e.add(now, apitypes.EventSplit, e.node, "this node reaches only %d of %d nodes: it cannot tell which half is cut off", alive, all)
 	case cut && !e.cut:
-		e.add(now, client.EventSplit, e.node, "this node reaches only %d of %d nodes: it may be cut off itself", alive, all)
+		e.add(now, apitypes.EventSplit, e.node, "this node reaches only %d of %d nodes: it may be cut off itself", alive, all)
 	case e.cut && !cut:
-		e.add(now, client.EventHealed, e.node, "this node reaches most others again")
+		e.add(now, apitypes.EventHealed, e.node, "this node reaches most others again")
 	}
 	e.cut = cut
 }
 
 // complain notes problems that begin and end. One whose numbers change is the same.
-func (e *events) complain(now time.Time, problems []client.HealthProblem) {
+func (e *events) complain(now time.Time, problems []apitypes.HealthProblem) {
 	wrong := map[string]string{}
 	for _, p := range problems {
 		key := strings.Map(func(r rune) rune {
@@ -93,12 +93,12 @@ func (e *events) complain(now time.Time, problems []client.HealthProblem) {
 		}, p.What)
 		wrong[key] = p.What
 		if e.wrong[key] == "" {
-			e.add(now, client.EventProblem, e.node, "%s", p.What)
+			e.add(now, apitypes.EventProblem, e.node, "%s", p.What)
 		}
 	}
 	for key, what := range e.wrong {
 		if wrong[key] == "" {
-			e.add(now, client.EventSolved, e.node, "over: %s", what)
+			e.add(now, apitypes.EventSolved, e.node, "over: %s", what)
 		}
 	}
 	e.wrong = wrong

@@ -8,14 +8,14 @@ import (
 	"os"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // saved is the content of the file. Figures are stored by name, so that builds that
 // remember others can read it.
 type saved struct {
-	Load   map[string]client.NodeHistory `json:"load"` // by span
-	Events []client.Event                `json:"events"`
+	Load   map[string]apitypes.NodeHistory `json:"load"` // by span
+	Events []apitypes.Event                `json:"events"`
 }
 
 func (h *History) load() error {
@@ -44,7 +44,7 @@ func (h *History) save() {
 	if h.cfg.File == "" {
 		return
 	}
-	now := saved{Load: map[string]client.NodeHistory{}, Events: h.Events()}
+	now := saved{Load: map[string]apitypes.NodeHistory{}, Events: h.Events()}
 	for _, s := range spans {
 		now.Load[s.name] = h.Load(s.name, time.Time{})
 	}

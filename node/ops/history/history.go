@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/crdt/hlc"
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // saveEvery is the interval between two saves, and so what a crash can lose.
@@ -18,15 +18,15 @@ const saveEvery = 5 * time.Minute
 // Config says what is remembered. All fields but File are required.
 type Config struct {
 	Node string // the id of this node
-	Load func(context.Context) (client.Load, error)
+	Load func(context.Context) (apitypes.Load, error)
 	// Members returns the nodes as this one sees them, and Updates is signalled when that
 	// may have changed.
-	Members func(context.Context) []client.Member
+	Members func(context.Context) []apitypes.Member
 	Updates func() (updates <-chan struct{}, stop func())
 	// Problems returns what is wrong with this node itself.
-	Problems func(context.Context) []client.HealthProblem
+	Problems func(context.Context) []apitypes.HealthProblem
 	// Ask returns what another node says of its load, as Load does.
-	Ask  func(ctx context.Context, node, span string, after time.Time) (client.NodeHistory, error)
+	Ask  func(ctx context.Context, node, span string, after time.Time) (apitypes.NodeHistory, error)
 	File string // "" means that nothing outlives the process
 	Now  func() time.Time
 	Log  *slog.Logger
@@ -39,7 +39,7 @@ type History struct {
 	tracks   []*track
 	others   map[string][]*track // by the ids of nodes
 	events   events
-	latest   client.Rates // at the time measured
+	latest   apitypes.Rates // at the time measured
 	measured time.Time
 }
 
@@ -62,7 +62,7 @@ func (h *History) Run(ctx context.Context) {
 	following.Go(func() { h.follow(ctx) })
 	defer following.Wait()
 	h.mu.Lock()
-	h.events.add(h.cfg.Now(), client.EventStarted, h.cfg.Node, "this node started")
+	h.events.add(h.cfg.Now(), apitypes.EventStarted, h.cfg.Node, "this node started")
 	h.mu.Unlock()
 	next := time.NewTimer(0)
 	defer next.Stop()
@@ -98,7 +98,7 @@ func (h *History) measure(ctx context.Context) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if before := h.tracks[0].before; before.Node != "" && h.tracks[0].number(now) != h.tracks[0].last {
-		h.latest, h.measured = client.RatesOf(before, load), now
+		h.latest, h.measured = apitypes.RatesOf(before, load), now
 	}
 	for _, t := range h.tracks {
 		t.note(now, load)
@@ -106,7 +106,7 @@ func (h *History) measure(ctx context.Context) {
 }
 
 // Latest returns the rates of the latest step, or nil if that is long over.
-func (h *History) Latest() *client.Rates {
+func (h *History) Latest() *apitypes.Rates {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.cfg.Now().Sub(h.measured) > 3*finest {
@@ -118,7 +118,7 @@ func (h *History) Latest() *client.Rates {
 
 // Load returns the load of a past period, without the steps that ended at after or before.
 // An unknown span has none.
-func (h *History) Load(span string, after time.Time) client.NodeHistory {
+func (h *History) Load(span string, after time.Time) apitypes.NodeHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, t := range h.tracks {
@@ -128,12 +128,12 @@ func (h *History) Load(span string, after time.Time) client.NodeHistory {
 			return out
 		}
 	}
-	return client.NodeHistory{Node: h.cfg.Node, At: []int64{}, Figures: map[string][]float64{}}
+	return apitypes.NodeHistory{Node: h.cfg.Node, At: []int64{}, Figures: map[string][]float64{}}
 }
 
 // Events returns what this node saw happen, the latest last.
-func (h *History) Events() []client.Event {
+func (h *History) Events() []apitypes.Event {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return append([]client.Event{}, h.events.all...)
+	return append([]apitypes.Event{}, h.events.all...)
 }

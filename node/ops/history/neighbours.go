@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 const (
@@ -66,9 +66,9 @@ func (h *History) ask(ctx context.Context) bool {
 }
 
 // following returns the neighbours of a node.
-func following(node string, members []client.Member) []client.Member {
-	members = slices.DeleteFunc(slices.Clone(members), func(m client.Member) bool { return m.ID == node || !inRing(m) })
-	slices.SortFunc(members, func(a, b client.Member) int { return strings.Compare(a.ID, b.ID) })
+func following(node string, members []apitypes.Member) []apitypes.Member {
+	members = slices.DeleteFunc(slices.Clone(members), func(m apitypes.Member) bool { return m.ID == node || !inRing(m) })
+	slices.SortFunc(members, func(a, b apitypes.Member) int { return strings.Compare(a.ID, b.ID) })
 	first := 0
 	for first < len(members) && members[first].ID < node {
 		first++
@@ -77,10 +77,10 @@ func following(node string, members []client.Member) []client.Member {
 }
 
 // Others returns what this node remembers of the load of some others, as Load does.
-func (h *History) Others(nodes []string, span string, after time.Time) []client.NodeHistory {
+func (h *History) Others(nodes []string, span string, after time.Time) []apitypes.NodeHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	out := []client.NodeHistory{}
+	out := []apitypes.NodeHistory{}
 	for _, node := range nodes {
 		for _, t := range h.others[node] {
 			if t.name == span {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // span is a period that is remembered, and how finely.
@@ -20,9 +20,9 @@ type span struct {
 const finest = 10 * time.Second
 
 var spans = []span{
-	{client.SpanHour, finest, 360},
-	{client.SpanDay, 2 * time.Minute, 720},
-	{client.SpanWeek, 15 * time.Minute, 672},
+	{apitypes.SpanHour, finest, 360},
+	{apitypes.SpanDay, 2 * time.Minute, 720},
+	{apitypes.SpanWeek, 15 * time.Minute, 672},
 }
 
 // Step returns the length of a span's steps; 0 if there is no such span.
@@ -38,20 +38,20 @@ func Step(name string) time.Duration {
 // figures are what is remembered of each step.
 var figures = []struct {
 	name string
-	of   func(client.Rates, client.Load) float64
+	of   func(apitypes.Rates, apitypes.Load) float64
 }{
-	{"requests_per_s", func(r client.Rates, _ client.Load) float64 { return r.Requests }},
-	{"failed_per_s", func(r client.Rates, _ client.Load) float64 { return r.Failed }},
-	{"p50_ms", func(r client.Rates, _ client.Load) float64 { return r.P50 }},
-	{"p99_ms", func(r client.Rates, _ client.Load) float64 { return r.P99 }},
-	{"writes_per_s", func(r client.Rates, _ client.Load) float64 { return r.Writes }},
-	{"sync_p99_ms", func(r client.Rates, _ client.Load) float64 { return r.SyncP99 }},
-	{"waiting_changes", func(r client.Rates, _ client.Load) float64 { return r.Fanout + r.Search }},
-	{"sent_bytes_per_s", func(r client.Rates, _ client.Load) float64 { return r.Sent }},
-	{"cpu_cores", func(r client.Rates, _ client.Load) float64 { return r.CPU }},
-	{"memory_bytes", func(r client.Rates, _ client.Load) float64 { return r.Memory }},
-	{"disk_used_bytes", func(_ client.Rates, l client.Load) float64 { return l.Disk.UsedBytes }},
-	{"disk_free_bytes", func(_ client.Rates, l client.Load) float64 { return l.Disk.FreeBytes }},
+	{"requests_per_s", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.Requests }},
+	{"failed_per_s", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.Failed }},
+	{"p50_ms", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.P50 }},
+	{"p99_ms", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.P99 }},
+	{"writes_per_s", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.Writes }},
+	{"sync_p99_ms", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.SyncP99 }},
+	{"waiting_changes", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.Fanout + r.Search }},
+	{"sent_bytes_per_s", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.Sent }},
+	{"cpu_cores", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.CPU }},
+	{"memory_bytes", func(r apitypes.Rates, _ apitypes.Load) float64 { return r.Memory }},
+	{"disk_used_bytes", func(_ apitypes.Rates, l apitypes.Load) float64 { return l.Disk.UsedBytes }},
+	{"disk_free_bytes", func(_ apitypes.Rates, l apitypes.Load) float64 { return l.Disk.FreeBytes }},
 }
 
 // track is a ring of steps. A step is numbered by when it ended, in steps since 1970, and
@@ -60,8 +60,8 @@ var figures = []struct {
 type track struct {
 	span
 	ring   []step
-	last   int64       // the number of the latest step
-	before client.Load // at its end
+	last   int64         // the number of the latest step
+	before apitypes.Load // at its end
 }
 
 type step struct {
@@ -79,13 +79,13 @@ func newTracks() (out []*track) {
 func (t *track) number(at time.Time) int64 { return at.UnixNano() / int64(t.step) }
 
 // note ends a step if it is time.
-func (t *track) note(now time.Time, load client.Load) {
+func (t *track) note(now time.Time, load apitypes.Load) {
 	number := t.number(now)
 	if number == t.last {
 		return
 	}
 	if t.before.Node != "" {
-		rates, values := client.RatesOf(t.before, load), make([]float64, len(figures))
+		rates, values := apitypes.RatesOf(t.before, load), make([]float64, len(figures))
 		for i, f := range figures {
 			values[i] = rounded(f.of(rates, load))
 		}
@@ -112,8 +112,8 @@ func rounded(v float64) float64 {
 }
 
 // since returns the steps after a time, in order.
-func (t *track) since(now, after time.Time) client.NodeHistory {
-	out := client.NodeHistory{At: []int64{}, Figures: map[string][]float64{}}
+func (t *track) since(now, after time.Time) apitypes.NodeHistory {
+	out := apitypes.NodeHistory{At: []int64{}, Figures: map[string][]float64{}}
 	for _, f := range figures {
 		out.Figures[f.name] = []float64{}
 	}
@@ -133,7 +133,7 @@ func (t *track) since(now, after time.Time) client.NodeHistory {
 }
 
 // restore puts back what since returned, possibly of a build with other figures.
-func (t *track) restore(saved client.NodeHistory) {
+func (t *track) restore(saved apitypes.NodeHistory) {
 	for n, at := range saved.At {
 		values := make([]float64, len(figures))
 		for i, f := range figures {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"grapevine/crdt/causal"
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -104,33 +104,33 @@ func (c *contents) add(ctx context.Context, out *archive.PartitionWriter, piece 
 }
 
 // Restore implements httpapi.Backups.
-func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only string) (client.Restored, error) {
+func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only string) (apitypes.Restored, error) {
 	var rows []store.Entry
 	data, isContent, err := archive.Content(block)
 	if !isContent && err == nil {
 		rows, err = archive.Rows(block)
 	}
 	if err != nil {
-		return client.Restored{}, social.InvalidField("body", "%v; send the block exactly as it is in the file", err)
+		return apitypes.Restored{}, social.InvalidField("body", "%v; send the block exactly as it is in the file", err)
 	}
 	if !resume {
 		if err := b.empty(ctx); err != nil {
-			return client.Restored{}, err
+			return apitypes.Restored{}, err
 		}
 	}
 	if isContent {
 		_, err := b.Blocks.Put(ctx, data)
-		return client.Restored{}, err
+		return apitypes.Restored{}, err
 	}
-	if only != client.RestoreCauses {
+	if only != apitypes.RestoreCauses {
 		if _, _, err := b.Store.Restore(ctx, schema.RestoreMarks(rows, time.Now())); err != nil {
-			return client.Restored{}, err
+			return apitypes.Restored{}, err
 		}
 	}
 	if only != "" {
-		rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return isResult(e.Key.Family) != (only == client.RestoreResults) })
+		rows = slices.DeleteFunc(rows, func(e store.Entry) bool { return isResult(e.Key.Family) != (only == apitypes.RestoreResults) })
 	}
-	out := client.Restored{Rows: len(rows)}
+	out := apitypes.Restored{Rows: len(rows)}
 	// Partitions are backed up one after another, so a follow may have ended between the
 	// backup of its partition and that of its follower row. Follower rows are derived again, and
 	// the marks of an earlier restore are replaced.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/services/social"
@@ -18,7 +18,7 @@ import (
 )
 
 // Members implements httpapi.Cluster.
-func (s *Service) Members(context.Context) []client.Member {
+func (s *Service) Members(context.Context) []apitypes.Member {
 	view := s.cfg.Store.View()
 	known := map[p2p.NodeID]p2p.Member{}
 	for _, m := range s.cfg.Members.Members() {
@@ -34,9 +34,9 @@ func (s *Service) Members(context.Context) []client.Member {
 		}
 	}
 	self := s.self()
-	var out []client.Member
+	var out []apitypes.Member
 	for id, m := range known {
-		member := client.Member{
+		member := apitypes.Member{
 			ID: string(id), Short: id.Short(), Name: m.Name, HTTP: m.Addrs.HTTP, P2P: m.Addrs.P2P, Gossip: m.Addrs.Gossip,
 			Alive: m.Alive, Self: id == self, Reachable: id == self || s.cfg.Reachable(id),
 		}
@@ -49,14 +49,14 @@ func (s *Service) Members(context.Context) []client.Member {
 		}
 		out = append(out, member)
 	}
-	slices.SortFunc(out, func(a, b client.Member) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(out, func(a, b apitypes.Member) int { return strings.Compare(a.ID, b.ID) })
 	tellApart(out)
 	return out
 }
 
 // tellApart adds the short id to names that several members have, such as nodes on one
 // machine that were given none. One that has left does not take its name from another.
-func tellApart(members []client.Member) {
+func tellApart(members []apitypes.Member) {
 	count := map[string]int{}
 	for _, m := range members {
 		if m.RingState != health.Gone {
@@ -72,10 +72,10 @@ func tellApart(members []client.Member) {
 }
 
 // Ring implements httpapi.Cluster.
-func (s *Service) Ring(ctx context.Context) client.Ring {
+func (s *Service) Ring(ctx context.Context) apitypes.Ring {
 	r := s.cfg.Store.Ring()
 	if r == nil {
-		return client.Ring{Members: []client.RingMember{}}
+		return apitypes.Ring{Members: []apitypes.RingMember{}}
 	}
 	owned, primary := map[p2p.NodeID]int{}, map[p2p.NodeID]int{}
 	for i := range r.Partitions() {
@@ -86,16 +86,16 @@ func (s *Service) Ring(ctx context.Context) client.Ring {
 			}
 		}
 	}
-	out := client.Ring{
+	out := apitypes.Ring{
 		Cluster: r.Cluster().ID, Partitions: r.Partitions(), Copies: r.Copies(),
-		Digest: sum(r.Digest()), Members: []client.RingMember{},
+		Digest: sum(r.Digest()), Members: []apitypes.RingMember{},
 	}
 	names := map[string]string{}
 	for _, m := range s.Members(ctx) {
 		names[m.ID] = m.Name
 	}
 	for _, m := range r.View().Members() {
-		out.Members = append(out.Members, client.RingMember{
+		out.Members = append(out.Members, apitypes.RingMember{
 			ID: string(m.Node), Name: names[string(m.Node)], State: m.State.String(), Weight: int(m.Weight), Zone: m.Zone,
 			Epoch: m.Epoch, Owned: owned[m.Node], Primary: primary[m.Node],
 		})
@@ -104,8 +104,8 @@ func (s *Service) Ring(ctx context.Context) client.Ring {
 }
 
 // Partitions implements httpapi.Cluster.
-func (s *Service) Partitions(ctx context.Context, digest bool) ([]client.Partition, error) {
-	out := []client.Partition{}
+func (s *Service) Partitions(ctx context.Context, digest bool) ([]apitypes.Partition, error) {
+	out := []apitypes.Partition{}
 	for _, p := range s.cfg.Store.Status() {
 		item := s.partition(p)
 		if p.Stored && digest {
@@ -123,8 +123,8 @@ func (s *Service) Partitions(ctx context.Context, digest bool) ([]client.Partiti
 	return out, nil
 }
 
-func (s *Service) partition(p replica.PartitionStatus) client.Partition {
-	out := client.Partition{
+func (s *Service) partition(p replica.PartitionStatus) apitypes.Partition {
+	out := apitypes.Partition{
 		ID: int(p.ID), FirstSlot: int(p.First), LastSlot: int(p.Last), Owners: texts(p.Owners),
 		Leader: string(p.Leader), Local: slices.Contains(p.Owners, s.self()),
 		CaughtUp: p.CaughtUp, Rows: p.Rows, Bytes: p.Bytes,
@@ -140,21 +140,21 @@ func (s *Service) partition(p replica.PartitionStatus) client.Partition {
 	return out
 }
 
-func transfer(p replica.PartitionStatus) client.Transfer {
+func transfer(p replica.PartitionStatus) apitypes.Transfer {
 	t := p.Transfer
-	return client.Transfer{
+	return apitypes.Transfer{
 		Partition: int(p.ID), From: string(t.From), Snapshot: t.Snapshot,
 		Rows: t.Rows, Bytes: t.Bytes, StartedAt: t.Started.UTC(),
 	}
 }
 
 // Locate implements httpapi.Cluster.
-func (s *Service) Locate(_ context.Context, key string) (client.Locate, error) {
+func (s *Service) Locate(_ context.Context, key string) (apitypes.Locate, error) {
 	r := s.cfg.Store.Ring()
 	if r == nil {
-		return client.Locate{}, store.ErrUnavailable
+		return apitypes.Locate{}, store.ErrUnavailable
 	}
-	out := client.Locate{Key: key, Kind: "key", Owners: []client.Owner{}}
+	out := apitypes.Locate{Key: key, Kind: "key", Owners: []apitypes.Owner{}}
 	var slot store.Slot
 	if id, ok := social.SlotOf(strings.ToUpper(key)); ok {
 		out.Kind, slot = "id", store.Slot(id)
@@ -170,7 +170,7 @@ func (s *Service) Locate(_ context.Context, key string) (client.Locate, error) {
 		addrs[m.ID] = m.Addrs.HTTP
 	}
 	for _, o := range r.Owners(p) {
-		out.Owners = append(out.Owners, client.Owner{ID: string(o), HTTP: addrs[o], Alive: s.cfg.Members.Alive(o)})
+		out.Owners = append(out.Owners, apitypes.Owner{ID: string(o), HTTP: addrs[o], Alive: s.cfg.Members.Alive(o)})
 	}
 	return out, nil
 }

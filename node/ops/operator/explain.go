@@ -10,7 +10,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/services/platform/schema"
 	"grapevine/services/social"
@@ -31,29 +31,29 @@ type explanation struct {
 	*Service
 	ctx     context.Context
 	viewer  *social.Identity // nil for an operator
-	out     client.Explanation
+	out     apitypes.Explanation
 	rows    []mergedRow
 	replica map[causal.Replica]bool // that appear in the rows
 }
 
 // Explain implements httpapi.Inspector.
-func (s *Service) Explain(ctx context.Context, id string) (client.Explanation, error) {
+func (s *Service) Explain(ctx context.Context, id string) (apitypes.Explanation, error) {
 	return s.explain(ctx, nil, id)
 }
 
 // ExplainTo implements httpapi.Inspector.
-func (s *Service) ExplainTo(ctx context.Context, viewer social.Identity, id string) (client.Explanation, error) {
+func (s *Service) ExplainTo(ctx context.Context, viewer social.Identity, id string) (apitypes.Explanation, error) {
 	return s.explain(ctx, &viewer, id)
 }
 
-func (s *Service) explain(ctx context.Context, viewer *social.Identity, id string) (client.Explanation, error) {
+func (s *Service) explain(ctx context.Context, viewer *social.Identity, id string) (apitypes.Explanation, error) {
 	if s.cfg.Store.Ring() == nil {
-		return client.Explanation{}, store.ErrUnavailable
+		return apitypes.Explanation{}, store.ErrUnavailable
 	}
 	e := &explanation{Service: s, ctx: ctx, viewer: viewer, replica: map[causal.Replica]bool{}}
-	e.out = client.Explanation{
-		ID: id, Kind: "unknown", Verdict: []string{}, Places: []client.ExplainedPlace{},
-		Rows: []client.ExplainedRow{}, Replicas: map[string]string{},
+	e.out = apitypes.Explanation{
+		ID: id, Kind: "unknown", Verdict: []string{}, Places: []apitypes.ExplainedPlace{},
+		Rows: []apitypes.ExplainedRow{}, Replicas: map[string]string{},
 	}
 	first, second, isPair := strings.Cut(id, ":")
 	var err error
@@ -67,7 +67,7 @@ func (s *Service) explain(ctx context.Context, viewer *social.Identity, id strin
 		err = e.id(first)
 	}
 	if err != nil {
-		return client.Explanation{}, err
+		return apitypes.Explanation{}, err
 	}
 	e.conclude()
 	return e.out, nil
@@ -146,10 +146,10 @@ func (e *explanation) seesPost(id string) bool {
 
 // place adds the holders of a partition to the explanation, once per partition.
 func (e *explanation) place(p store.Partition, slot store.Slot, answers []*held) {
-	if slices.ContainsFunc(e.out.Places, func(place client.ExplainedPlace) bool { return place.Partition == int(p) }) {
+	if slices.ContainsFunc(e.out.Places, func(place apitypes.ExplainedPlace) bool { return place.Partition == int(p) }) {
 		return
 	}
-	place := client.ExplainedPlace{Slot: int(slot), Partition: int(p), Holders: []client.ExplainedOwner{}}
+	place := apitypes.ExplainedPlace{Slot: int(slot), Partition: int(p), Holders: []apitypes.ExplainedOwner{}}
 	for _, h := range answers {
 		if e.viewer != nil && h.Role == roleOther {
 			continue // that it holds something tells of a write
@@ -310,8 +310,8 @@ func (e *explanation) conclude() {
 // outlined returns the write by which a row exists, without what tells of other things: its
 // place among the writes to the partition, and whether contents are equal. The fields are
 // left out, since a post has some if it answers one that the viewer may not see.
-func outlined(writes []client.ExplainedWrite) []client.ExplainedWrite {
-	writes = slices.DeleteFunc(writes, func(w client.ExplainedWrite) bool { return w.What != theRow || w.Outcome != "wins" })
+func outlined(writes []apitypes.ExplainedWrite) []apitypes.ExplainedWrite {
+	writes = slices.DeleteFunc(writes, func(w apitypes.ExplainedWrite) bool { return w.What != theRow || w.Outcome != "wins" })
 	for i := range writes {
 		writes[i].Dot, writes[i].Time, writes[i].Bytes, writes[i].Digest = "", time.Time{}, 0, ""
 	}
@@ -386,7 +386,7 @@ func (e *explanation) judgeCopies(m mergedRow, name string, say func(string, ...
 }
 
 // judgePlace reports the holders of a partition that do not serve reads of it.
-func (e *explanation) judgePlace(place client.ExplainedPlace, say func(string, ...any)) {
+func (e *explanation) judgePlace(place apitypes.ExplainedPlace, say func(string, ...any)) {
 	answering := 0
 	for _, h := range place.Holders {
 		short := p2p.NodeID(h.Node).Short()

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/store/replica"
@@ -14,12 +14,12 @@ import (
 )
 
 // Health implements httpapi.Cluster.
-func (s *Service) Health(ctx context.Context) client.Health {
-	h := client.Health{
-		Status: client.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats,
+func (s *Service) Health(ctx context.Context) apitypes.Health {
+	h := apitypes.Health{
+		Status: apitypes.HealthOK, Node: string(s.self()), Name: s.name(ctx), Version: s.cfg.Version, Formats: s.cfg.Formats,
 		StartedAt: s.cfg.Started.UTC(), UptimeSeconds: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
-		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []client.HealthProblem{},
-		Transfers: []client.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),
+		RingState: s.ringState(), Readiness: s.Readiness(ctx), Problems: []apitypes.HealthProblem{},
+		Transfers: []apitypes.Transfer{}, Engine: s.cfg.Engine.Stats(), Load: s.load.Load(),
 	}
 	status := s.cfg.Store.Status()
 	waits := map[p2p.NodeID]int{}
@@ -35,7 +35,7 @@ func (s *Service) Health(ctx context.Context) client.Health {
 	}
 	totals := s.cfg.Store.Totals()
 	h.Kept.HintBytes, h.Kept.MovedBytes = totals.HintBytes, totals.MovedBytes
-	h.Stability = client.Stability{LogEntries: totals.LogEntries, Marks: totals.Marks, WaitsFor: s.waitsFor(waits)}
+	h.Stability = apitypes.Stability{LogEntries: totals.LogEntries, Marks: totals.Marks, WaitsFor: s.waitsFor(waits)}
 	s.judge(&h, s.down(status, waits), unserved)
 	return h
 }
@@ -62,7 +62,7 @@ func (s *Service) ringState() string {
 }
 
 // count adds this node's state of one partition to h.
-func (s *Service) count(h *client.Health, p replica.PartitionStatus) {
+func (s *Service) count(h *apitypes.Health, p replica.PartitionStatus) {
 	if p.Hint {
 		h.Kept.Hints++
 	}
@@ -93,10 +93,10 @@ func (s *Service) count(h *client.Health, p replica.PartitionStatus) {
 
 func (s *Service) isDown(id p2p.NodeID) bool { return !s.cfg.Members.Alive(id) }
 
-func (s *Service) waitsFor(waits map[p2p.NodeID]int) []client.WaitsFor {
-	out := make([]client.WaitsFor, 0, len(waits))
+func (s *Service) waitsFor(waits map[p2p.NodeID]int) []apitypes.WaitsFor {
+	out := make([]apitypes.WaitsFor, 0, len(waits))
 	for _, id := range slices.Sorted(maps.Keys(waits)) {
-		out = append(out, client.WaitsFor{Node: string(id), Alive: !s.isDown(id), Partitions: waits[id]})
+		out = append(out, apitypes.WaitsFor{Node: string(id), Alive: !s.isDown(id), Partitions: waits[id]})
 	}
 	return out
 }
@@ -147,7 +147,7 @@ func (s *Service) down(status []replica.PartitionStatus, waits map[p2p.NodeID]in
 
 // problem returns the absence as a health problem. The text has no numbers, so that all
 // affected nodes report the same one.
-func (a absence) problem() client.HealthProblem {
+func (a absence) problem() apitypes.HealthProblem {
 	var why []string
 	if a.owner {
 		why = append(why, "its copies are missing")
@@ -159,47 +159,47 @@ func (a absence) problem() client.HealthProblem {
 		why = append(why, "log entries and tombstones are being kept for it")
 	}
 	short := a.node.Short()
-	return client.HealthProblem{
+	return apitypes.HealthProblem{
 		What: health.Down(short, why...),
 		Do:   fmt.Sprintf("start it or fix the network to it; if it will never return, run `grapevine forget %s --secret-file FILE`, so that the others restore its copies", short),
 	}
 }
 
 // judge adds the node's problems to h, and sets its status by the worst of them.
-func (s *Service) judge(h *client.Health, down []absence, unserved int) {
-	worse := func(status string, p client.HealthProblem) {
+func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
+	worse := func(status string, p apitypes.HealthProblem) {
 		p.Severity = status
 		h.Problems = append(h.Problems, p)
-		if h.Status != client.HealthFailing {
+		if h.Status != apitypes.HealthFailing {
 			h.Status = status
 		}
 	}
 	if r := h.Readiness; !r.Ready && !slices.Contains([]string{founding, leaving, left, draining}, r.Reason) {
-		worse(client.HealthDegraded, client.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn(r.Reason)})
+		worse(apitypes.HealthDegraded, apitypes.HealthProblem{What: h.Readiness.Reason, Do: s.wayIn(r.Reason)})
 	}
 	if s.cfg.Edge && h.RingState != "" {
-		worse(client.HealthDegraded, client.HealthProblem{
+		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
 			What: "this node was started with --edge, but it is a member of the ring and holds data",
 			Do:   "remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, and start it with --edge and an empty --data; or start it without --edge",
 		})
 	}
 	if behind := h.Partitions.Owned - h.Partitions.CaughtUp; behind > 0 {
-		worse(client.HealthDegraded, client.HealthProblem{
+		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
 			What: fmt.Sprintf("%d of %d partitions are catching up", behind, h.Partitions.Owned),
 			Do:   "wait until they are equal",
 		})
 	}
 	for _, a := range down {
-		worse(client.HealthDegraded, a.problem())
+		worse(apitypes.HealthDegraded, a.problem())
 	}
 	if unserved > 0 {
-		worse(client.HealthDegraded, client.HealthProblem{
+		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
 			What: health.Unserved(unserved),
 			Do:   "start the owners or fix the network to them; they then receive the writes automatically",
 		})
 	}
 	if s.alone() && !s.unjoined() {
-		worse(client.HealthDegraded, client.HealthProblem{
+		worse(apitypes.HealthDegraded, apitypes.HealthProblem{
 			What: "this node is alone in its cluster, although --join lists other nodes",
 			Do:   "all others have left or were forgotten: start more nodes with --join and this one's address; to run it alone, start it without --join",
 		})
@@ -208,7 +208,7 @@ func (s *Service) judge(h *client.Health, down []absence, unserved int) {
 		worse(p.Severity, p)
 	}
 	if h.Engine.ReadOnly {
-		worse(client.HealthFailing, client.HealthProblem{What: "the disk is nearly full: this node is rejecting writes", Do: "free space in the file system of --data"})
+		worse(apitypes.HealthFailing, apitypes.HealthProblem{What: "the disk is nearly full: this node is rejecting writes", Do: "free space in the file system of --data"})
 	}
 }
 

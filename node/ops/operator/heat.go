@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -111,12 +111,12 @@ func (c *heatCount) count(k heatKey, writes int) {
 }
 
 // told returns the hottest partitions and keys.
-func (h *Heat) told() client.Hot {
+func (h *Heat) told() apitypes.Hot {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.turn()
 	partitions, keys := map[store.Partition]int{}, map[heatKey]heatTally{}
-	out := client.Hot{Partitions: []client.HotPartition{}, Keys: []client.HotKey{}, Seconds: time.Since(h.present.since).Seconds()}
+	out := apitypes.Hot{Partitions: []apitypes.HotPartition{}, Keys: []apitypes.HotKey{}, Seconds: time.Since(h.present.since).Seconds()}
 	for _, c := range []*heatCount{h.present, h.old} {
 		if c == nil {
 			continue
@@ -130,17 +130,17 @@ func (h *Heat) told() client.Hot {
 		}
 	}
 	for p, n := range partitions {
-		out.Partitions = append(out.Partitions, client.HotPartition{Partition: int(p), Writes: n})
+		out.Partitions = append(out.Partitions, apitypes.HotPartition{Partition: int(p), Writes: n})
 	}
 	for k, t := range keys {
-		out.Keys = append(out.Keys, client.HotKey{
+		out.Keys = append(out.Keys, apitypes.HotKey{
 			Kind: familyName(k.family), Owner: k.owner, Partition: int(k.partition), Writes: t.writes, Over: t.over,
 		})
 	}
-	out.Partitions = hottest(out.Partitions, func(a, b client.HotPartition) int {
+	out.Partitions = hottest(out.Partitions, func(a, b apitypes.HotPartition) int {
 		return cmp.Or(b.Writes-a.Writes, a.Partition-b.Partition)
 	})
-	out.Keys = hottest(out.Keys, func(a, b client.HotKey) int {
+	out.Keys = hottest(out.Keys, func(a, b apitypes.HotKey) int {
 		return cmp.Or(b.Writes-a.Writes, cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Kind, b.Kind))
 	})
 	return out

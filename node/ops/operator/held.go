@@ -12,7 +12,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/store"
 )
@@ -79,7 +79,7 @@ func (s *Service) owns(p store.Partition) bool {
 
 // held is a node's answer: its copies of some rows of a partition.
 type held struct {
-	client.ExplainedOwner
+	apitypes.ExplainedOwner
 	seen *causal.Vector
 	rows []crdt.Row
 }
@@ -121,7 +121,7 @@ func (s *Service) holders(p store.Partition) (out []*held) {
 	add := func(id p2p.NodeID, role string) {
 		known := slices.ContainsFunc(out, func(h *held) bool { return h.Node == string(id) })
 		if !known {
-			out = append(out, &held{ExplainedOwner: client.ExplainedOwner{Node: string(id), Role: role, Alive: s.cfg.Members.Alive(id)}})
+			out = append(out, &held{ExplainedOwner: apitypes.ExplainedOwner{Node: string(id), Role: role, Alive: s.cfg.Members.Alive(id)}})
 		}
 	}
 	for _, id := range ring.Owners(p) {

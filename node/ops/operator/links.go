@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/store/ring"
 )
@@ -39,7 +39,7 @@ type links struct {
 	version   string        // of this build
 	turn      chan struct{} // a lock for the fields below
 	began     time.Time     // start of the last round, by the monotonic clock
-	last      client.Links
+	last      apitypes.Links
 }
 
 func newLinks(t p2p.Transport, now func() time.Time, version string) *links {
@@ -53,8 +53,8 @@ func (s *Service) answerClock(context.Context, p2p.NodeID, []byte) ([]byte, erro
 }
 
 // Links implements httpapi.Inspector.
-func (s *Service) Links(ctx context.Context) client.Links {
-	var peers []client.Member
+func (s *Service) Links(ctx context.Context) apitypes.Links {
+	var peers []apitypes.Member
 	for _, m := range s.Members(ctx) {
 		if !m.Self && m.RingState != ring.Gone.String() {
 			peers = append(peers, m)
@@ -65,16 +65,16 @@ func (s *Service) Links(ctx context.Context) client.Links {
 
 // to measures the connections to peers. Concurrent callers share a round, so it does not
 // depend on the context of any of them.
-func (l *links) to(peers []client.Member) client.Links {
+func (l *links) to(peers []apitypes.Member) apitypes.Links {
 	l.turn <- struct{}{}
 	defer func() { <-l.turn }()
 	if !l.began.IsZero() && time.Since(l.began) < linksKept && l.covers(peers) {
 		return l.last
 	}
 	l.began = time.Now()
-	out := client.Links{
+	out := apitypes.Links{
 		Node: string(l.transport.Self()), Version: l.version, MeasuredAt: l.now().UTC(),
-		Links: make([]client.Link, len(peers)),
+		Links: make([]apitypes.Link, len(peers)),
 	}
 	var all errgroup.Group
 	all.SetLimit(linksAtOnce)
@@ -90,14 +90,14 @@ func (l *links) to(peers []client.Member) client.Links {
 }
 
 // covers reports whether the last round measured the same peers in the same state.
-func (l *links) covers(peers []client.Member) bool {
-	return slices.EqualFunc(l.last.Links, peers, func(link client.Link, m client.Member) bool {
+func (l *links) covers(peers []apitypes.Member) bool {
+	return slices.EqualFunc(l.last.Links, peers, func(link apitypes.Link, m apitypes.Member) bool {
 		return link.To == m.ID && link.Alive == m.Alive
 	})
 }
 
-func (l *links) measure(m client.Member) client.Link {
-	link := client.Link{To: m.ID, Alive: m.Alive}
+func (l *links) measure(m apitypes.Member) apitypes.Link {
+	link := apitypes.Link{To: m.ID, Alive: m.Alive}
 	ctx, cancel := context.WithTimeout(context.Background(), clockTimeout)
 	defer cancel()
 	best := clockTimeout

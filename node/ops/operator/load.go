@@ -9,36 +9,36 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 )
 
 // Load implements httpapi.Inspector. It reads the metrics that /metrics exports.
-func (s *Service) Load(context.Context) (client.Load, error) {
+func (s *Service) Load(context.Context) (apitypes.Load, error) {
 	f, err := s.measured()
 	if err != nil {
-		return client.Load{}, err
+		return apitypes.Load{}, err
 	}
 	engine := s.cfg.Engine.Stats()
 	requests, failed := f.requests()
 	syncs := f.histogram("grapevine_engine_sync_seconds")
-	return client.Load{
+	return apitypes.Load{
 		Node: string(s.self()), At: s.cfg.Now().UTC(), UptimeSeconds: s.cfg.Now().Sub(s.cfg.Started).Seconds(),
-		Requests: client.Requests{
+		Requests: apitypes.Requests{
 			Served: requests.count, Failed: failed, InFlight: f.sum("grapevine_http_requests_in_flight"),
 			Seconds: requests.seconds, Buckets: requests.buckets,
 		},
 		Writes: f.sum("grapevine_replica_applied_writes_total"),
-		Disk: client.Disk{
+		Disk: apitypes.Disk{
 			Syncs: float64(engine.Syncs), SyncSeconds: syncs.seconds, Buckets: syncs.buckets,
 			UsedBytes: float64(engine.DiskBytes), FreeBytes: float64(engine.FreeBytes),
 		},
-		Waiting: client.Waiting{
+		Waiting: apitypes.Waiting{
 			Fanout: f.sum("grapevine_fanout_pending_changes"), Search: f.sum("grapevine_search_lag_changes"),
 			Unacknowledged: f.sum("grapevine_replica_unacknowledged_bytes"),
 			Log:            f.sum("grapevine_replica_log_entries"), Hints: f.sum("grapevine_replica_hint_bytes"),
 		},
-		Network: client.Network{SentBytes: f.sum("grapevine_p2p_sent_bytes_total"), ReceivedBytes: f.sum("grapevine_p2p_received_bytes_total")},
-		Process: client.Process{
+		Network: apitypes.Network{SentBytes: f.sum("grapevine_p2p_sent_bytes_total"), ReceivedBytes: f.sum("grapevine_p2p_received_bytes_total")},
+		Process: apitypes.Process{
 			CPUSeconds: f.sum("process_cpu_seconds_total"), MemoryBytes: f.sum("process_resident_memory_bytes"),
 			Goroutines: float64(runtime.NumGoroutine()),
 		},
@@ -75,7 +75,7 @@ func (f figures) sum(name string) (total float64) {
 // times is a histogram of durations in seconds.
 type times struct {
 	count, seconds float64
-	buckets        []client.Bucket
+	buckets        []apitypes.Bucket
 }
 
 func (t *times) add(h *dto.Histogram) {
@@ -83,7 +83,7 @@ func (t *times) add(h *dto.Histogram) {
 	t.seconds += h.GetSampleSum()
 	for i, b := range h.GetBucket() {
 		if i == len(t.buckets) {
-			t.buckets = append(t.buckets, client.Bucket{Seconds: b.GetUpperBound()})
+			t.buckets = append(t.buckets, apitypes.Bucket{Seconds: b.GetUpperBound()})
 		}
 		t.buckets[i].Count += float64(b.GetCumulativeCount())
 	}
@@ -91,7 +91,7 @@ func (t *times) add(h *dto.Histogram) {
 
 // histogram returns the sum of a histogram over its labels.
 func (f figures) histogram(name string) times {
-	t := times{buckets: []client.Bucket{}}
+	t := times{buckets: []apitypes.Bucket{}}
 	for _, m := range f[name] {
 		t.add(m.GetHistogram())
 	}
@@ -168,9 +168,9 @@ func (s *Service) loadFigures(spare int64) (figuresOfLoad, error) {
 
 // estimate computes the load between two samples. By Little's law, the mean number of
 // concurrent requests is the sum of their durations divided by the elapsed time.
-func estimate(before, now figuresOfLoad) *client.LoadEstimate {
+func estimate(before, now figuresOfLoad) *apitypes.LoadEstimate {
 	seconds := now.uptime - before.uptime
-	out := client.LoadEstimate{
+	out := apitypes.LoadEstimate{
 		Seconds: seconds, Requests: ratio(now.served-before.served, seconds),
 		ResponseMillis: 1000 * ratio(now.inside-before.inside, now.served-before.served),
 		QueueMillis:    1000 * ratio(now.waited-before.waited, now.queued-before.queued),
@@ -181,9 +181,9 @@ func estimate(before, now figuresOfLoad) *client.LoadEstimate {
 	return &out
 }
 
-func headRoom(cpu, requests, disk float64) client.HeadRoom {
+func headRoom(cpu, requests, disk float64) apitypes.HeadRoom {
 	share := func(v float64) float64 { return min(max(v, 0), 1) }
-	h := client.HeadRoom{CPU: share(cpu), Requests: share(requests), Disk: share(disk)}
+	h := apitypes.HeadRoom{CPU: share(cpu), Requests: share(requests), Disk: share(disk)}
 	h.Least, h.Limit = h.CPU, "cpu"
 	if h.Requests < h.Least {
 		h.Least, h.Limit = h.Requests, "requests"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/store/ring"
 )
 
@@ -51,7 +51,7 @@ func (m nodeMetrics) Collect(out chan<- prometheus.Metric) {
 	alive, down := m.present()
 	gauge(ringDesc, float64(alive), "true")
 	gauge(ringDesc, float64(down), "false")
-	var h client.Health
+	var h apitypes.Health
 	held := 0
 	for _, p := range m.cfg.Store.Status() {
 		m.count(&h, p)

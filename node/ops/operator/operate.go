@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/services/social"
 	"grapevine/store"
@@ -13,37 +13,37 @@ import (
 )
 
 // Leave implements httpapi.Cluster.
-func (s *Service) Leave(context.Context) (client.Departure, error) {
+func (s *Service) Leave(context.Context) (apitypes.Departure, error) {
 	if s.isEdge() {
-		return client.Departure{}, social.Errorf(social.Conflict, "an edge node stores no data and does not need to leave; just stop it")
+		return apitypes.Departure{}, social.Errorf(social.Conflict, "an edge node stores no data and does not need to leave; just stop it")
 	}
 	switch err := s.cfg.Store.Leave(); {
 	case errors.Is(err, replica.ErrLastMember):
-		return client.Departure{}, social.Errorf(social.Conflict, "no other active node could take over the data; start one with --join, or just stop this one")
+		return apitypes.Departure{}, social.Errorf(social.Conflict, "no other active node could take over the data; start one with --join, or just stop this one")
 	case err != nil:
-		return client.Departure{}, err
+		return apitypes.Departure{}, err
 	}
 	s.cfg.Log.Info("leaving the ring at the operator's request")
 	return s.departure(s.self()), nil
 }
 
 // Forget implements httpapi.Cluster.
-func (s *Service) Forget(ctx context.Context, name string) (client.Departure, error) {
+func (s *Service) Forget(ctx context.Context, name string) (apitypes.Departure, error) {
 	view := s.cfg.Store.View()
 	if view == nil {
-		return client.Departure{}, store.ErrUnavailable
+		return apitypes.Departure{}, store.ErrUnavailable
 	}
 	m, err := resolve(view, s.Members(ctx), "node", name)
 	if err != nil {
-		return client.Departure{}, err
+		return apitypes.Departure{}, err
 	}
 	switch err := s.cfg.Store.Forget(m.Node); {
 	case errors.Is(err, replica.ErrAlive):
-		return client.Departure{}, social.Errorf(social.Conflict, "node %s is alive: remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, or stop it first", m.Node.Short())
+		return apitypes.Departure{}, social.Errorf(social.Conflict, "node %s is alive: remove it with `grapevine leave --node http://ITS-HTTP-ADDRESS --secret-file FILE`, or stop it first", m.Node.Short())
 	case errors.Is(err, replica.ErrUnknownMember):
-		return client.Departure{}, unknownMember("node", name)
+		return apitypes.Departure{}, unknownMember("node", name)
 	case err != nil:
-		return client.Departure{}, err
+		return apitypes.Departure{}, err
 	}
 	s.cfg.Log.Warn("a node was forgotten at the operator's request", "node", m.Node)
 	return s.departure(m.Node), nil
@@ -59,14 +59,14 @@ func (s *Service) Repair(context.Context) error {
 }
 
 // departure returns the current ring state of a member.
-func (s *Service) departure(id p2p.NodeID) client.Departure {
+func (s *Service) departure(id p2p.NodeID) apitypes.Departure {
 	m, _ := s.cfg.Store.View().Member(id)
-	return client.Departure{Node: string(id), State: m.State.String()}
+	return apitypes.Departure{Node: string(id), State: m.State.String()}
 }
 
 // resolve returns the member with an id, a unique short id or a name, which members have.
 // Field is the name of the request parameter, for errors.
-func resolve(view *ring.View, members []client.Member, field, name string) (ring.Member, error) {
+func resolve(view *ring.View, members []apitypes.Member, field, name string) (ring.Member, error) {
 	if m, ok := view.Member(p2p.NodeID(name)); ok {
 		return m, nil
 	}

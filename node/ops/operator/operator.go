@@ -16,7 +16,7 @@ import (
 
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/history"
 	"grapevine/p2p"
 	"grapevine/services/social"
@@ -46,7 +46,7 @@ type Config struct {
 	Heat *Heat
 
 	Version string // of the build
-	Formats client.Formats
+	Formats apitypes.Formats
 	Started time.Time
 	// Joins reports whether the node was told to join others.
 	Joins func() bool
@@ -61,7 +61,7 @@ type Config struct {
 	// History is the file in which the node remembers its past; "" means in memory.
 	History string
 	// Problems returns what else is wrong with the node.
-	Problems func() []client.HealthProblem
+	Problems func() []apitypes.HealthProblem
 	// DigestKey keys the digests of what is explained; all nodes have the same.
 	DigestKey []byte
 
@@ -94,7 +94,7 @@ type Service struct {
 	indexes      indexWait
 	statuses     statuses
 	past         *history.History
-	load         atomic.Pointer[client.LoadEstimate] // nil before the first estimate
+	load         atomic.Pointer[apitypes.LoadEstimate] // nil before the first estimate
 }
 
 // New returns a Service, and answers those of other nodes from now on.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
 	"grapevine/p2p"
 	"grapevine/store"
@@ -40,7 +40,7 @@ const (
 )
 
 // Overview implements httpapi.Inspector.
-func (s *Service) Overview(ctx context.Context, partitions, digest bool) (client.Overview, error) {
+func (s *Service) Overview(ctx context.Context, partitions, digest bool) (apitypes.Overview, error) {
 	var wish byte
 	wait := reportTimeout
 	if partitions {
@@ -53,14 +53,14 @@ func (s *Service) Overview(ctx context.Context, partitions, digest bool) (client
 }
 
 // overview collects the reports of all members.
-func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) client.Overview {
-	members := slices.DeleteFunc(s.Members(ctx), func(m client.Member) bool {
+func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) apitypes.Overview {
+	members := slices.DeleteFunc(s.Members(ctx), func(m apitypes.Member) bool {
 		return m.RingState == health.Gone || !health.Counts(m) && !m.Alive && !m.Self
 	})
 	reports := s.reports(ctx, members, wish, wait)
-	out := client.Overview{
+	out := apitypes.Overview{
 		Node: string(s.self()), At: s.cfg.Now().UTC(), Ring: s.Ring(ctx), Owners: s.places(members),
-		Nodes: make([]client.NodeReport, 0, len(reports)),
+		Nodes: make([]apitypes.NodeReport, 0, len(reports)),
 	}
 	all := health.Reports{Ring: out.Ring, Owners: s.owners()}
 	for _, r := range reports {
@@ -75,19 +75,19 @@ func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) c
 }
 
 // lacking lists the partitions of which an owner has no whole copy.
-func lacking(reports health.Reports, owners [][]int, members []client.Member) []client.Lack {
-	out := []client.Lack{}
+func lacking(reports health.Reports, owners [][]int, members []apitypes.Member) []apitypes.Lack {
+	out := []apitypes.Lack{}
 	for p, nodes := range owners {
 		without := slices.DeleteFunc(slices.Clone(nodes), func(n int) bool { return reports.Holds(members[n].ID, p) })
 		if len(without) > 0 {
-			out = append(out, client.Lack{Partition: p, Nodes: without})
+			out = append(out, apitypes.Lack{Partition: p, Nodes: without})
 		}
 	}
 	return out
 }
 
 // reports fetches the reports of members, in their order.
-func (s *Service) reports(ctx context.Context, members []client.Member, wish byte, wait time.Duration) []report {
+func (s *Service) reports(ctx context.Context, members []apitypes.Member, wish byte, wait time.Duration) []report {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	out := make([]report, len(members))
@@ -139,7 +139,7 @@ func (s *Service) reportsAround(ctx context.Context, reports []report, wish byte
 
 // answerReportOf is the handler of protoReportOf.
 func (s *Service) answerReportOf(ctx context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
-	if len(request) < 2 || !slices.ContainsFunc(s.Members(ctx), func(m client.Member) bool { return m.ID == string(request[1:]) }) {
+	if len(request) < 2 || !slices.ContainsFunc(s.Members(ctx), func(m apitypes.Member) bool { return m.ID == string(request[1:]) }) {
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "no member has this id"}
 	}
 	return s.cfg.Transport.Call(ctx, p2p.NodeID(request[1:]), protoReport, request[:1])
@@ -148,7 +148,7 @@ func (s *Service) answerReportOf(ctx context.Context, _ p2p.NodeID, request []by
 // report is a node's description of itself for an overview: the part that the console
 // shows, and the part that only health.Of needs.
 type report struct {
-	client.NodeReport
+	apitypes.NodeReport
 	Cluster string `json:"cluster,omitempty"`
 	Digest  string `json:"ring_digest,omitempty"`
 	Whole   []byte `json:"whole,omitempty"` // a standing
@@ -165,7 +165,7 @@ func (r report) view() health.View {
 }
 
 // reportOf fetches the report of one member.
-func (s *Service) reportOf(ctx context.Context, m client.Member, wish byte) report {
+func (s *Service) reportOf(ctx context.Context, m apitypes.Member, wish byte) report {
 	var r report
 	var err error
 	if m.Self {
@@ -182,7 +182,7 @@ func (s *Service) reportOf(ctx context.Context, m client.Member, wish byte) repo
 		}
 	}
 	if err != nil {
-		return report{NodeReport: client.NodeReport{Member: m, Error: err.Error()}}
+		return report{NodeReport: apitypes.NodeReport{Member: m, Error: err.Error()}}
 	}
 	r.Member = m
 	return r
@@ -207,8 +207,8 @@ func (s *Service) report(ctx context.Context, wish byte) (report, error) {
 	}
 	own, ring := s.Health(ctx), s.Ring(ctx)
 	r := report{
-		NodeReport: client.NodeReport{
-			Health: &own, Load: &load, Rates: s.past.Latest(), Settings: &client.NodeSettings{Common: s.cfg.Settings, Admin: s.cfg.Admin},
+		NodeReport: apitypes.NodeReport{
+			Health: &own, Load: &load, Rates: s.past.Latest(), Settings: &apitypes.NodeSettings{Common: s.cfg.Settings, Admin: s.cfg.Admin},
 			Sees: health.Contacts(s.Members(ctx)), Rows: s.rows(),
 		},
 		Cluster: ring.Cluster, Digest: ring.Digest, Whole: s.whole(),
@@ -226,7 +226,7 @@ func (s *Service) report(ctx context.Context, wish byte) (report, error) {
 	}
 	for _, p := range all {
 		if p.Local {
-			r.Held = append(r.Held, client.HeldPartition{
+			r.Held = append(r.Held, apitypes.HeldPartition{
 				ID: p.ID, CaughtUp: p.CaughtUp, Rows: p.Rows, Bytes: p.Bytes, Log: p.Log, Vector: p.Vector, Digest: p.Digest,
 			})
 		}
@@ -254,7 +254,7 @@ func (s *Service) owners() [][]string {
 }
 
 // places returns the owners of each partition as indexes into members.
-func (s *Service) places(members []client.Member) [][]int {
+func (s *Service) places(members []apitypes.Member) [][]int {
 	at := map[string]int{}
 	for n, m := range members {
 		at[m.ID] = n

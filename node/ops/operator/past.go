@@ -10,20 +10,20 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/ops/health"
 	"grapevine/node/ops/history"
 	"grapevine/p2p"
 )
 
 const (
-	// protoHistory asks a node for its past load: a pastQuestion -> a client.NodeHistory,
+	// protoHistory asks a node for its past load: a pastQuestion -> a apitypes.NodeHistory,
 	// both in JSON.
 	protoHistory = "node/history"
 	// protoOthers asks a node for what it remembers of the load of others: a pastQuestion ->
-	// a list of client.NodeHistory, both in JSON.
+	// a list of apitypes.NodeHistory, both in JSON.
 	protoOthers = "node/history/others"
-	// protoEvents asks a node what it saw happen: nothing -> a list of client.Event in JSON.
+	// protoEvents asks a node what it saw happen: nothing -> a list of apitypes.Event in JSON.
 	protoEvents = "node/events"
 )
 
@@ -45,15 +45,15 @@ func (s *Service) newPast() *history.History {
 func (s *Service) Record(ctx context.Context) { s.past.Run(ctx) }
 
 // ownProblems returns the problems of this node, without that others are down.
-func (s *Service) ownProblems(ctx context.Context) []client.HealthProblem {
+func (s *Service) ownProblems(ctx context.Context) []apitypes.HealthProblem {
 	members := s.Members(ctx)
-	return slices.DeleteFunc(s.Health(ctx).Problems, func(p client.HealthProblem) bool {
-		return slices.ContainsFunc(members, func(m client.Member) bool { return strings.HasPrefix(p.What, health.Down(m.Short)) })
+	return slices.DeleteFunc(s.Health(ctx).Problems, func(p apitypes.HealthProblem) bool {
+		return slices.ContainsFunc(members, func(m apitypes.Member) bool { return strings.HasPrefix(p.What, health.Down(m.Short)) })
 	})
 }
 
 // askHistory asks another node for its past load.
-func (s *Service) askHistory(ctx context.Context, node, span string, after time.Time) (out client.NodeHistory, err error) {
+func (s *Service) askHistory(ctx context.Context, node, span string, after time.Time) (out apitypes.NodeHistory, err error) {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	question, _ := json.Marshal(pastQuestion{Span: span, After: after}) // cannot fail
@@ -85,13 +85,13 @@ func (s *Service) answerEvents(context.Context, p2p.NodeID, []byte) ([]byte, err
 }
 
 // History implements httpapi.Inspector.
-func (s *Service) History(ctx context.Context, span string, after time.Time) client.History {
-	out := client.History{Span: span, StepSeconds: int(history.Step(span) / time.Second), Nodes: []client.NodeHistory{}}
+func (s *Service) History(ctx context.Context, span string, after time.Time) apitypes.History {
+	out := apitypes.History{Span: span, StepSeconds: int(history.Step(span) / time.Second), Nodes: []apitypes.NodeHistory{}}
 	silent := pastQuestion{Span: span, After: after}
 	question, _ := json.Marshal(silent) // cannot fail
-	for _, a := range askAll[client.NodeHistory](ctx, s, protoHistory, question) {
+	for _, a := range askAll[apitypes.NodeHistory](ctx, s, protoHistory, question) {
 		if a.err != nil {
-			a.said = client.NodeHistory{Error: a.err.Error(), At: []int64{}, Figures: map[string][]float64{}}
+			a.said = apitypes.NodeHistory{Error: a.err.Error(), At: []int64{}, Figures: map[string][]float64{}}
 			silent.Of = append(silent.Of, a.member.ID)
 		}
 		a.said.Node = a.member.ID
@@ -104,11 +104,11 @@ func (s *Service) History(ctx context.Context, span string, after time.Time) cli
 }
 
 // addRemembered adds what the others remember of nodes that do not answer.
-func (s *Service) addRemembered(ctx context.Context, silent pastQuestion, nodes []client.NodeHistory) {
+func (s *Service) addRemembered(ctx context.Context, silent pastQuestion, nodes []apitypes.NodeHistory) {
 	question, _ := json.Marshal(silent) // cannot fail
-	for _, a := range askAll[[]client.NodeHistory](ctx, s, protoOthers, question) {
+	for _, a := range askAll[[]apitypes.NodeHistory](ctx, s, protoOthers, question) {
 		for _, past := range a.said {
-			i := slices.IndexFunc(nodes, func(n client.NodeHistory) bool { return n.Node == past.Node })
+			i := slices.IndexFunc(nodes, func(n apitypes.NodeHistory) bool { return n.Node == past.Node })
 			if i >= 0 && nodes[i].Error != "" && len(past.At) > len(nodes[i].At) {
 				nodes[i].At, nodes[i].Figures = past.At, past.Figures
 			}
@@ -117,18 +117,18 @@ func (s *Service) addRemembered(ctx context.Context, silent pastQuestion, nodes 
 }
 
 // Events implements httpapi.Inspector.
-func (s *Service) Events(ctx context.Context) []client.Event {
-	out := []client.Event{}
-	for _, a := range askAll[[]client.Event](ctx, s, protoEvents, nil) {
+func (s *Service) Events(ctx context.Context) []apitypes.Event {
+	out := []apitypes.Event{}
+	for _, a := range askAll[[]apitypes.Event](ctx, s, protoEvents, nil) {
 		out = append(out, a.said...)
 	}
-	slices.SortStableFunc(out, func(a, b client.Event) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(out, func(a, b apitypes.Event) int { return b.At.Compare(a.At) })
 	return out
 }
 
 // answer is what a member said, or why it did not.
 type answer[T any] struct {
-	member client.Member
+	member apitypes.Member
 	said   T
 	err    error
 }
@@ -137,7 +137,7 @@ type answer[T any] struct {
 func askAll[T any](ctx context.Context, s *Service, protocol string, question []byte) []answer[T] {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	members := slices.DeleteFunc(s.Members(ctx), func(m client.Member) bool { return m.RingState == health.Gone })
+	members := slices.DeleteFunc(s.Members(ctx), func(m apitypes.Member) bool { return m.RingState == health.Gone })
 	out := make([]answer[T], len(members))
 	var all errgroup.Group
 	all.SetLimit(reportsAtOnce)

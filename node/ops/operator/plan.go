@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/node/config"
 	"grapevine/p2p"
 	"grapevine/services/social"
@@ -21,21 +21,21 @@ import (
 const planRate = 6 << 20
 
 // Plan implements httpapi.Cluster.
-func (s *Service) Plan(ctx context.Context, ch client.Changes, sized bool) (client.Plan, error) {
+func (s *Service) Plan(ctx context.Context, ch apitypes.Changes, sized bool) (apitypes.Plan, error) {
 	from := s.cfg.Store.View()
 	if from == nil {
-		return client.Plan{}, store.ErrUnavailable
+		return apitypes.Plan{}, store.ErrUnavailable
 	}
 	to, err := changed(from, s.Members(ctx), ch)
 	if err != nil {
-		return client.Plan{}, err
+		return apitypes.Plan{}, err
 	}
 	sizes := sizesOf(s.cfg.Store.Status())
 	if !sized {
 		sizes.known = nil
 	}
 	moves := ring.Plan(from, to)
-	out := client.Plan{Notes: notesOn(to, len(ch.Add)), BytesPerSec: planRate}
+	out := apitypes.Plan{Notes: notesOn(to, len(ch.Add)), BytesPerSec: planRate}
 	for _, m := range moves {
 		if m.To != "" {
 			out.Copies++
@@ -57,7 +57,7 @@ func (s *Service) Plan(ctx context.Context, ch client.Changes, sized bool) (clie
 
 // changed returns the view that results from the joins and leaves under way, followed by
 // the given changes.
-func changed(from *ring.View, members []client.Member, ch client.Changes) (*ring.View, error) {
+func changed(from *ring.View, members []apitypes.Member, ch apitypes.Changes) (*ring.View, error) {
 	to := from.Settled()
 	for i, text := range ch.Add {
 		weight, zone, _ := strings.Cut(text, ":")
@@ -92,7 +92,7 @@ func changed(from *ring.View, members []client.Member, ch client.Changes) (*ring
 }
 
 // change parses NODE:VALUE and sets the value on that member.
-func change(to *ring.View, members []client.Member, field, text string, set func(m *ring.Member, field, value string) error) error {
+func change(to *ring.View, members []apitypes.Member, field, text string, set func(m *ring.Member, field, value string) error) error {
 	name, value, ok := strings.Cut(text, ":")
 	if !ok {
 		return social.InvalidField(field, "%q must be NODE:VALUE", text)
@@ -190,19 +190,19 @@ func notesOn(to *ring.View, added int) []string {
 }
 
 // planNodes returns the nodes that own partitions before or after the change.
-func planNodes(before, after *ring.Ring, loads []ring.Load) []client.PlanNode {
+func planNodes(before, after *ring.Ring, loads []ring.Load) []apitypes.PlanNode {
 	byNode := map[p2p.NodeID]ring.Load{}
 	for _, l := range loads {
 		byNode[l.Node] = l
 	}
 	owned, owning := ownedBy(before), ownedBy(after)
-	out := []client.PlanNode{}
+	out := []apitypes.PlanNode{}
 	for _, m := range after.View().Members() {
 		if owned[m.Node]+owning[m.Node] == 0 {
 			continue
 		}
 		l := byNode[m.Node]
-		n := client.PlanNode{
+		n := apitypes.PlanNode{
 			ID: string(m.Node), Zone: m.Zone, Before: owned[m.Node], After: owning[m.Node],
 			Takes: l.Takes, Gives: l.Gives, TakesBytes: l.TakesBytes, GivesBytes: l.GivesBytes,
 		}

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/p2p"
 	"grapevine/store"
 	"grapevine/store/replica"
@@ -129,13 +129,13 @@ func (s *Service) whole() partitionSet {
 }
 
 // Readiness implements httpapi.Cluster.
-func (s *Service) Readiness(context.Context) client.Readiness {
+func (s *Service) Readiness(context.Context) apitypes.Readiness {
 	ready, reason := s.ready()
 	if !ready {
-		return client.Readiness{Reason: reason, WhyNot: []string{reason}}
+		return apitypes.Readiness{Reason: reason, WhyNot: []string{reason}}
 	}
 	why := s.unspared(s.cfg.Store.Status())
-	return client.Readiness{Ready: true, SafeToRestartNext: len(why) == 0, WhyNot: why}
+	return apitypes.Readiness{Ready: true, SafeToRestartNext: len(why) == 0, WhyNot: why}
 }
 
 // Reasons for which a node is not ready. One that is leaving or stopping still serves
@@ -277,17 +277,17 @@ func (s *Service) faultOf(p replica.PartitionStatus, owner p2p.NodeID, answers m
 
 // Serving returns the members that can serve requests: this node first, then those in its
 // zone, then the others, each group by round-trip time.
-func (s *Service) Serving(ctx context.Context) []client.Member {
-	members := slices.DeleteFunc(s.Members(ctx), func(m client.Member) bool {
+func (s *Service) Serving(ctx context.Context) []apitypes.Member {
+	members := slices.DeleteFunc(s.Members(ctx), func(m apitypes.Member) bool {
 		return !m.Alive || m.RingState != ring.Active.String() && !m.Edge
 	})
 	s.nearestFirst(ctx, members)
 	serves := s.serves(members)
-	return slices.DeleteFunc(members, func(m client.Member) bool { return !serves[p2p.NodeID(m.ID)] })
+	return slices.DeleteFunc(members, func(m apitypes.Member) bool { return !serves[p2p.NodeID(m.ID)] })
 }
 
 // nearestFirst sorts members by zone, then by round-trip time.
-func (s *Service) nearestFirst(ctx context.Context, members []client.Member) {
+func (s *Service) nearestFirst(ctx context.Context, members []apitypes.Member) {
 	zone, rtt := "", map[string]float64{}
 	for _, m := range members {
 		if m.Self {
@@ -297,7 +297,7 @@ func (s *Service) nearestFirst(ctx context.Context, members []client.Member) {
 	for _, link := range s.Links(ctx).Links {
 		rtt[link.To] = link.RTTMillis
 	}
-	distance := func(m client.Member) int {
+	distance := func(m apitypes.Member) int {
 		switch {
 		case m.Self:
 			return 0
@@ -306,14 +306,14 @@ func (s *Service) nearestFirst(ctx context.Context, members []client.Member) {
 		}
 		return 2
 	}
-	slices.SortStableFunc(members, func(a, b client.Member) int {
+	slices.SortStableFunc(members, func(a, b apitypes.Member) int {
 		return cmp.Or(cmp.Compare(distance(a), distance(b)), cmp.Compare(rtt[a.ID], rtt[b.ID]))
 	})
 }
 
 // serves asks all members, and returns those that own at least one caught-up partition.
 // A node of weight 0, or of the edge, owns nothing, but serves if it answers.
-func (s *Service) serves(members []client.Member) map[p2p.NodeID]bool {
+func (s *Service) serves(members []apitypes.Member) map[p2p.NodeID]bool {
 	var peers []p2p.NodeID
 	out := map[p2p.NodeID]bool{}
 	for _, m := range members {

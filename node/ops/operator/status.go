@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/store/ring"
 )
 
@@ -17,16 +17,16 @@ type statuses struct {
 	turn  chan struct{} // a lock for the fields below
 	began time.Time     // by the monotonic clock
 	ring  *ring.Ring    // at that time
-	last  client.Overview
+	last  apitypes.Overview
 }
 
 // Status implements httpapi.Inspector. Concurrent callers share the questions to the other
 // nodes, which therefore do not depend on the context of any of them.
-func (s *Service) Status(ctx context.Context) (client.Overview, error) {
+func (s *Service) Status(ctx context.Context) (apitypes.Overview, error) {
 	select {
 	case s.statuses.turn <- struct{}{}:
 	case <-ctx.Done():
-		return client.Overview{}, ctx.Err()
+		return apitypes.Overview{}, ctx.Err()
 	}
 	defer func() { <-s.statuses.turn }()
 	now, placed := time.Now(), s.cfg.Store.Ring()
@@ -42,14 +42,14 @@ func outlineReport(r report) report {
 	r.Links, r.Settings, r.Held = nil, nil, nil
 	if r.Load != nil {
 		load := *r.Load
-		load.Hot = client.Hot{Seconds: load.Hot.Seconds, Partitions: []client.HotPartition{}, Keys: []client.HotKey{}}
+		load.Hot = apitypes.Hot{Seconds: load.Hot.Seconds, Partitions: []apitypes.HotPartition{}, Keys: []apitypes.HotKey{}}
 		r.Load = &load
 	}
 	if r.Health != nil {
 		health := *r.Health
-		health.Transfers = make([]client.Transfer, len(r.Health.Transfers))
+		health.Transfers = make([]apitypes.Transfer, len(r.Health.Transfers))
 		for i, t := range r.Health.Transfers {
-			health.Transfers[i] = client.Transfer{Partition: t.Partition, From: t.From, Snapshot: t.Snapshot, StartedAt: t.StartedAt}
+			health.Transfers[i] = apitypes.Transfer{Partition: t.Partition, From: t.From, Snapshot: t.Snapshot, StartedAt: t.StartedAt}
 		}
 		r.Health = &health
 	}

@@ -11,7 +11,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
-	"grapevine/node/client"
+	"grapevine/node/apitypes"
 	"grapevine/services/platform/schema"
 	"grapevine/store"
 )
@@ -67,10 +67,10 @@ func (m mergedRow) owners() []*held {
 }
 
 // explain describes the writes of the row. Contents are shown only as a digest under key.
-func (m mergedRow) explain(key []byte) client.ExplainedRow {
-	out := client.ExplainedRow{
+func (m mergedRow) explain(key []byte) apitypes.ExplainedRow {
+	out := apitypes.ExplainedRow{
 		Name: familyName(m.key.Family), Key: m.key.String(), Exists: m.row.Exists(), Agreed: m.agreed(),
-		Writes: []client.ExplainedWrite{},
+		Writes: []apitypes.ExplainedWrite{},
 	}
 	if m.key.Family == schema.FamilyCredential {
 		key = nil
@@ -102,15 +102,15 @@ func (m mergedRow) explain(key []byte) client.ExplainedRow {
 	for dot, c := range cells {
 		out.Writes = append(out.Writes, m.cell(dot, c))
 	}
-	slices.SortFunc(out.Writes, func(a, b client.ExplainedWrite) int {
+	slices.SortFunc(out.Writes, func(a, b apitypes.ExplainedWrite) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.What, b.What), cmp.Compare(a.Dot, b.Dot))
 	})
 	return out
 }
 
 // write describes a birth, a field or a cell, with the nodes that have it.
-func (m mergedRow) write(what string, dot causal.Dot, at hlc.Timestamp, value, key []byte, shows func(crdt.Row) bool) client.ExplainedWrite {
-	w := client.ExplainedWrite{
+func (m mergedRow) write(what string, dot causal.Dot, at hlc.Timestamp, value, key []byte, shows func(crdt.Row) bool) apitypes.ExplainedWrite {
+	w := apitypes.ExplainedWrite{
 		What: what, Dot: dot.String(), Time: at.Time(), Bytes: len(value), Digest: digestOf(value, key),
 		Has: []string{}, Ended: []string{}, Lacks: []string{},
 	}
@@ -141,7 +141,7 @@ func digestOf(value, key []byte) string {
 // theRow is what the write of a row itself is called, other than those of its fields.
 const theRow = "the row"
 
-func (m mergedRow) birth(b crdt.Birth, key []byte) client.ExplainedWrite {
+func (m mergedRow) birth(b crdt.Birth, key []byte) apitypes.ExplainedWrite {
 	is := func(o crdt.Birth) bool { return o.Dot == b.Dot }
 	w := m.write(theRow, b.Dot, b.Time, b.Value, key, func(r crdt.Row) bool { return slices.ContainsFunc(r.Births, is) })
 	winner, rule := m.row.Last, "the latest"
@@ -162,7 +162,7 @@ func (m mergedRow) birth(b crdt.Birth, key []byte) client.ExplainedWrite {
 	return w
 }
 
-func (m mergedRow) field(f crdt.Field, key []byte) client.ExplainedWrite {
+func (m mergedRow) field(f crdt.Field, key []byte) apitypes.ExplainedWrite {
 	w := m.write(cmp.Or(schema.FieldName(m.key.Family, f.ID), fmt.Sprintf("field %d", f.ID)), f.Dot, f.Time, f.Value, key, func(r crdt.Row) bool {
 		return slices.ContainsFunc(r.Fields, func(o crdt.Field) bool { return o.Dot == f.Dot && o.ID == f.ID })
 	})
@@ -178,7 +178,7 @@ func (m mergedRow) field(f crdt.Field, key []byte) client.ExplainedWrite {
 	return w
 }
 
-func (m mergedRow) cell(dot causal.Dot, c crdt.Cell) client.ExplainedWrite {
+func (m mergedRow) cell(dot causal.Dot, c crdt.Cell) apitypes.ExplainedWrite {
 	is := func(o crdt.Cell) bool {
 		return o.ID == c.ID && o.Birth == c.Birth && o.Replica == c.Replica && o.Seq == c.Seq
 	}

@@ -1,7 +1,6 @@
-package client
+package apitypes
 
 import (
-	"context"
 	"time"
 
 	"grapevine/store"
@@ -116,20 +115,4 @@ type WaitsFor struct {
 	Node       string `json:"node"`
 	Alive      bool   `json:"alive"`
 	Partitions int    `json:"partitions" doc:"The number of partitions affected."`
-}
-
-// Health returns the node's report on itself.
-func (c *Client) Health(ctx context.Context) (out Health, err error) {
-	return out, c.call(ctx, "GET", "/v1/cluster/health", nil, &out)
-}
-
-// Ready returns nil if the node serves, and a *Problem with the reason if it runs but
-// does not serve.
-func (c *Client) Ready(ctx context.Context) error {
-	return c.call(ctx, "GET", "/readyz", nil, nil)
-}
-
-// ReadyForRestart returns no error if the next node of a rolling restart may be stopped.
-func (c *Client) ReadyForRestart(ctx context.Context) error {
-	return c.call(ctx, "GET", "/readyz?for=restart", nil, nil)
 }

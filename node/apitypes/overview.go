@@ -1,10 +1,6 @@
-package client
+package apitypes
 
-import (
-	"context"
-	"net/url"
-	"time"
-)
+import "time"
 
 // Overview has the reports of all nodes, gathered by the answering node at about the same
 // time.
@@ -65,29 +61,7 @@ type HeldPartition struct {
 	Digest   string `json:"digest,omitempty" doc:"Digest of its rows, with ?digest=true."`
 }
 
-// Overview makes the node gather the reports of all nodes. With partitions, the reports
-// list the partitions that each node holds; with digest, also digests, for which the
-// nodes read all their rows. It needs the operator token.
-func (c *Client) Overview(ctx context.Context, partitions, digest bool) (out Overview, err error) {
-	q := url.Values{}
-	if partitions || digest {
-		q.Set("partitions", "true")
-	}
-	if digest {
-		q.Set("digest", "true")
-	}
-	return out, c.call(ctx, "GET", "/v1/cluster/overview?"+q.Encode(), nil, &out)
-}
-
-// Status makes the node gather the reports of all nodes, without what is for operators
-// alone: links, settings, hot keys, and what each partition holds. It needs no token.
-func (c *Client) Status(ctx context.Context) (out Overview, err error) {
-	return out, c.call(ctx, "GET", "/v1/cluster/status", nil, &out)
-}
-
-// Verdict is the health of a cluster.
-//
-// Deprecated: Use ClusterHealth.
+// Verdict gives the embedded field of Overview its released name.
 type Verdict = ClusterHealth
 
 // ClusterHealth is the health of the whole cluster, from the reports of its nodes. The

@@ -1,11 +1,10 @@
-package client
+package apitypes
 
 import (
-	"context"
-	"net/url"
 	"time"
 
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 // The periods that nodes remember, as named in requests.
@@ -53,19 +52,8 @@ type Event struct {
 	What  string    `json:"what"`
 }
 
-// History makes the node ask all nodes for their load in the past hour, day or week. Only
-// steps that ended later than after are included. It needs the operator token.
-func (c *Client) History(ctx context.Context, span string, after time.Time) (out History, err error) {
-	q := url.Values{"span": {span}}
-	if !after.IsZero() {
-		q.Set("after", after.UTC().Format(time.RFC3339))
-	}
-	return out, c.call(ctx, "GET", "/v1/cluster/history?"+q.Encode(), nil, &out)
-}
-
-// Events makes the node ask all nodes what they have seen happen, the latest first. It
-// needs the operator token.
-func (c *Client) Events(ctx context.Context) ([]Event, error) {
-	page, err := list[Event](ctx, c, "/v1/cluster/events", social.Cut{})
-	return page.Items, err
+// Insights has figures of the whole community.
+type Insights struct {
+	social.Insights
+	Coverage store.Coverage `json:"coverage" doc:"How many partitions the figures cover."`
 }

@@ -1,0 +1,98 @@
+package apitypes
+
+import (
+	"time"
+
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// SignUp is the body of POST /v1/users. Key, when not empty, is sent as the Idempotency-Key.
+type SignUp social.NewUser
+
+// SignedUp is the reply of POST /v1/users: the new account, logged in.
+type SignedUp struct {
+	social.User
+	Session Token `json:"session"`
+}
+
+// Token authorizes the requests of an account.
+type Token struct {
+	Token     string    `json:"token" doc:"Send it as Authorization: Bearer TOKEN, to any node."`
+	ExpiresAt time.Time `json:"expires_at"`
+}
+
+// Account is the reply for a single account, with more fields than in lists. Notices are
+// only for its owner.
+type Account struct {
+	social.User
+	social.RelationCounts
+	Notices []social.Notice `json:"notices,omitempty" nullable:"false" doc:"Notices about changes to your account, newest first, until you dismiss them."`
+}
+
+// UsersPage is a page of all accounts, with the number of partitions that answered.
+type UsersPage struct {
+	social.Page[social.User]
+	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
+}
+
+// NewPassword is the body of PUT /v1/users/{user}/password.
+type NewPassword struct {
+	Current string `json:"current_password" minLength:"1" maxLength:"256"`
+	New     string `json:"new_password" minLength:"8" maxLength:"256"`
+}
+
+// Me stands for the client's own account wherever a call takes the ref of a user.
+const Me = "me"
+
+// Login is the body of POST /v1/sessions.
+type Login struct {
+	Username string `json:"username" minLength:"1" maxLength:"254" doc:"The username, or the email address of the account."`
+	Password string `json:"password" minLength:"1" maxLength:"256"`
+	Device   string `json:"device,omitempty" maxLength:"64" doc:"A name for this login. Defaults to a description of the User-Agent."`
+	Code     string `json:"code,omitempty" maxLength:"64" doc:"With two-factor authentication: the code from the authenticator app, or a recovery code."`
+}
+
+// CurrentSession is the reply of GET /v1/sessions/current.
+type CurrentSession struct {
+	User      social.User `json:"user" doc:"The account of the token."`
+	ExpiresAt time.Time   `json:"expires_at"`
+}
+
+// NewAccessKey is the body of POST /v1/users/{user}/keys. Key is sent as the Idempotency-Key.
+type NewAccessKey struct {
+	Description string `json:"description,omitempty" maxLength:"100" doc:"A label for the key."`
+	Key         string `json:"-"`
+}
+
+// Proof is the body of what a token alone may not do.
+type Proof struct {
+	Password string `json:"password" minLength:"1" maxLength:"256" doc:"The account's password."`
+}
+
+// NewEmail is the body of PUT /v1/users/{user}/email.
+type NewEmail struct {
+	Email string `json:"email" maxLength:"254" doc:"Empty for none."`
+	Proof
+}
+
+// LostPassword is the body of POST /v1/password-resets: one of the two.
+type LostPassword struct {
+	Username string `json:"username,omitempty" maxLength:"64"`
+	Email    string `json:"email,omitempty" maxLength:"254"`
+}
+
+// ResetPassword is the body of POST /v1/password-resets/{code}.
+type ResetPassword struct {
+	New string `json:"new_password" minLength:"8" maxLength:"256"`
+}
+
+// Factor is the body of PUT /v1/users/{user}/two-factor.
+type Factor struct {
+	Code string `json:"code" minLength:"1" maxLength:"64" doc:"The code from the authenticator app."`
+}
+
+// RecoveryCodes is its reply.
+type RecoveryCodes struct {
+	Codes []string `json:"recovery_codes" nullable:"false" doc:"Single-use codes that can replace a code from the authenticator app."`
+}

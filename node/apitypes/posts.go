@@ -1,0 +1,37 @@
+package apitypes
+
+import (
+	"grapevine/services/social"
+	"grapevine/store"
+)
+
+// PostPatch is the body of PATCH /v1/posts/{id}. It cannot be social.PostPatch: both types are
+// public, and Text is a pointer only there.
+type PostPatch struct {
+	Text  string    `json:"text,omitempty" minLength:"1" maxLength:"5000" doc:"If omitted, the text is unchanged."`
+	Media *[]string `json:"media,omitempty" maxItems:"4" nullable:"false" doc:"The complete new list of media, with the same rules as for a new post. Media that you remove is deleted."`
+
+	ContentWarning *string `json:"content_warning,omitempty" maxLength:"500" doc:"Empty for none."`
+	Sensitive      *bool   `json:"sensitive,omitempty"`
+	Language       *string `json:"language,omitempty" maxLength:"35" doc:"Empty for none."`
+}
+
+// PublicPage is a page of the public timeline, with the number of partitions that
+// answered.
+type PublicPage struct {
+	social.Page[social.Post]
+	Shards store.Coverage `json:"shards" doc:"How many partitions answered."`
+}
+
+// Vote is the body of PUT /v1/posts/{id}/vote.
+type Vote struct {
+	Choices []int `json:"choices" minItems:"1" maxItems:"10" nullable:"false" doc:"Zero-based indexes of the chosen options."`
+}
+
+// ConversationPage is the reply of GET /v1/conversations.
+type ConversationPage = social.Page[social.Conversation[*social.Post]]
+
+// MediaPatch is the body of PATCH /v1/media/{id}.
+type MediaPatch struct {
+	Description string `json:"description" maxLength:"1500" doc:"Alt text. Empty for none."`
+}
