@@ -1,9 +1,7 @@
 package client
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,8 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"grapevine/store/archive"
 )
 
 // silence bounds how long a stream may deliver nothing.
@@ -63,49 +59,11 @@ func (c *Client) restore(ctx context.Context, block []byte, resume bool, only st
 	}
 	ctx, cancel := context.WithTimeout(ctx, silence)
 	defer cancel()
-	resp, err := c.open(ctx, http.MethodPost, path, block)
+	resp, err := c.open(ctx, http.MethodPost, path, block) //nolint:bodyclose // readReply does
 	if err != nil {
 		return Restored{}, err
 	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
-	if err != nil {
-		return Restored{}, fmt.Errorf("client: reading response to POST %s: %w", path, err)
-	}
-	if err := json.Unmarshal(body, &out); err != nil {
-		return Restored{}, fmt.Errorf("client: response to POST %s: %w", path, err)
-	}
-	return out, nil
-}
-
-// open sends a request without a timeout other than ctx, and returns when it has read the
-// reply's header.
-func (c *Client) open(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
-	req, err := c.request(ctx, method, path, nil)
-	if err != nil {
-		return nil, err
-	}
-	if body != nil {
-		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
-		req.Body, _ = req.GetBody()
-		req.ContentLength = int64(len(body))
-		req.Header.Set("Content-Type", archive.MediaType)
-	}
-	patient := *c.http
-	patient.Timeout = 0
-	resp, err := c.send(&patient, req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode < 400 {
-		return resp, nil
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
-	if err != nil {
-		return nil, fmt.Errorf("client: reading response to %s %s: %w", method, path, err)
-	}
-	return nil, parseProblem(resp, text)
+	return out, readReply(resp, http.MethodPost, path, &out)
 }
 
 // stream is the body of a reply. Its request is canceled if nothing arrives for too long.

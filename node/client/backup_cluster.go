@@ -89,9 +89,7 @@ func (c *Client) planBackup(ctx context.Context, thisNode, files bool) (header a
 func (c *Client) source(m Member, partitions []Partition, asIs, files bool) archive.Source {
 	node := c
 	if !m.Self {
-		other := *c
-		other.base = URL(m.HTTP)
-		node = &other
+		node = c.At(URL(m.HTTP))
 	}
 	stored := map[store.Partition]bool{}
 	for _, p := range partitions {

@@ -31,7 +31,7 @@ type Following struct {
 // Acknowledge notes that a group of readers has dealt with all changes up to a cursor. Those who
 // connect later go on behind it.
 func (c *Client) Acknowledge(ctx context.Context, group, cursor string) error {
-	return c.call(ctx, http.MethodPost, "/v1/changes/groups/"+url.PathEscape(group), Acknowledged{cursor}, nil)
+	return c.call(ctx, http.MethodPost, "/v1/changes/groups/"+url.PathEscape(group), Acknowledged{Cursor: cursor}, nil)
 }
 
 // Changes calls take for each line of the change feed until ctx ends, take fails, or the node

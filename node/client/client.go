@@ -1,13 +1,13 @@
 // Package client is the typed Go client of a Grapevine node's HTTP API. It has an alias for
 // every type that it takes or returns, so a program needs no other package of this module.
+//
+// The methods are not generated. Most have a body of one line, but the OpenAPI document does not
+// determine their names, parameters or comments, so a generator would need a table that is
+// about as long as the methods themselves.
 package client
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -16,9 +16,6 @@ import (
 
 	"grapevine/store"
 )
-
-// maxReply bounds the bytes of a reply that the client reads.
-const maxReply = 64 << 20
 
 // Client calls the API of one node. It is safe for concurrent use. It sends back the
 // session token of earlier replies, so that it reads its own writes.
@@ -121,81 +118,6 @@ type replyKey struct{}
 // fails with a *Problem.
 func Capture(ctx context.Context, r *Reply) context.Context {
 	return context.WithValue(ctx, replyKey{}, r)
-}
-
-// call sends a request with an optional JSON body, and decodes the JSON reply into out
-// unless out is nil. Header is a list of names and values; empty values are left out.
-func (c *Client) call(ctx context.Context, method, path string, in, out any, header ...string) error {
-	req, err := c.request(ctx, method, path, in)
-	if err != nil {
-		return err
-	}
-	for i := 0; i+1 < len(header); i += 2 {
-		if header[i+1] != "" {
-			req.Header.Set(header[i], header[i+1])
-		}
-	}
-	resp, err := c.send(c.http, req)
-	if err != nil {
-		return err // a *url.Error, which names method and URL
-	}
-	defer resp.Body.Close()
-	c.note(ctx, resp)
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReply))
-	if err != nil {
-		return fmt.Errorf("client: reading response to %s %s: %w", method, path, err)
-	}
-	if resp.StatusCode >= 400 {
-		return parseProblem(resp, body)
-	}
-	if out == nil {
-		return nil
-	}
-	if err := json.Unmarshal(body, out); err != nil {
-		return fmt.Errorf("client: response to %s %s: %w", method, path, err)
-	}
-	return nil
-}
-
-func (c *Client) request(ctx context.Context, method, path string, in any) (*http.Request, error) {
-	var body io.Reader
-	if in != nil {
-		b, err := json.Marshal(in)
-		if err != nil {
-			return nil, fmt.Errorf("client: encoding request: %w", err)
-		}
-		body = bytes.NewReader(b)
-	}
-	req, err := http.NewRequestWithContext(ctx, method, c.base+path, body)
-	if err != nil {
-		return nil, fmt.Errorf("client: %w", err)
-	}
-	if in != nil {
-		req.Header.Set("Content-Type", "application/json")
-	}
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
-	}
-	if s := c.Session(); s != "" {
-		req.Header.Set(HeaderSession, s)
-	}
-	c.prefer(req)
-	return req, nil
-}
-
-// prefer adds the query parameters that override the node's defaults.
-func (c *Client) prefer(req *http.Request) {
-	if c.durability == "" && c.consistency == "" {
-		return
-	}
-	q := req.URL.Query()
-	if c.durability != "" {
-		q.Set("durability", c.durability)
-	}
-	if c.consistency != "" {
-		q.Set("consistency", c.consistency)
-	}
-	req.URL.RawQuery = q.Encode()
 }
 
 // note stores the reply's session token, and fills the Reply of Capture.

@@ -70,9 +70,7 @@ func (c *Client) EachPartition(ctx context.Context, wanted func(partition int) b
 		if m.Self {
 			nodes[m.ID] = c
 		} else if m.Alive && m.HTTP != "" {
-			other := *c
-			other.base = URL(m.HTTP)
-			nodes[m.ID] = &other
+			nodes[m.ID] = c.At(URL(m.HTTP))
 		}
 	}
 	group, ctx := errgroup.WithContext(ctx)

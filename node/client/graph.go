@@ -62,7 +62,7 @@ func (c *Client) Relation(ctx context.Context, ref, other string) (out social.Re
 
 // Befriend sends a friend request to another account, or accepts its request.
 func (c *Client) Befriend(ctx context.Context, ref, friend string) (out Befriended, err error) {
-	return out, c.call(ctx, "POST", userPath(ref)+"/friends", NewFriend{friend}, &out)
+	return out, c.call(ctx, "POST", userPath(ref)+"/friends", NewFriend{Friend: friend}, &out)
 }
 
 // Unfriend ends a friendship, or withdraws or declines a request.
@@ -72,11 +72,9 @@ func (c *Client) Unfriend(ctx context.Context, ref, other string) error {
 
 // FriendRequests lists the open friend requests of the client's own account.
 func (c *Client) FriendRequests(ctx context.Context, ref string, d social.RequestDirection, cut social.Cut) (out social.Page[social.User], err error) {
-	path := userPath(ref) + "/friend-requests?direction=" + url.QueryEscape(string(d))
-	if q := cutQuery(cut); q != "" {
-		path += "&" + q[1:]
-	}
-	return out, c.call(ctx, "GET", path, nil, &out)
+	q := cutValues(cut)
+	q.Set("direction", string(d))
+	return out, c.call(ctx, "GET", userPath(ref)+"/friend-requests?"+q.Encode(), nil, &out)
 }
 
 // BlockUser makes the client's own account block another.
@@ -141,5 +139,5 @@ func (c *Client) MutedWords(ctx context.Context) (out MutedWords, err error) {
 
 // MuteWords replaces them.
 func (c *Client) MuteWords(ctx context.Context, words ...string) error {
-	return c.call(ctx, "PUT", userPath(Me)+"/muted-words", MutedWords{append([]string{}, words...)}, nil)
+	return c.call(ctx, "PUT", userPath(Me)+"/muted-words", MutedWords{Words: append([]string{}, words...)}, nil)
 }

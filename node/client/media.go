@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -26,7 +25,7 @@ func (c *Client) Media(ctx context.Context, id string) (out social.Media, err er
 
 // DescribeMedia changes the description of what the client's account has uploaded.
 func (c *Client) DescribeMedia(ctx context.Context, id, description string) (out social.Media, err error) {
-	return out, c.call(ctx, "PATCH", mediaPath(id), MediaPatch{description}, &out)
+	return out, c.call(ctx, "PATCH", mediaPath(id), MediaPatch{Description: description}, &out)
 }
 
 // DeleteMedia deletes what the client's account has uploaded and no post has.
@@ -36,15 +35,7 @@ func (c *Client) DeleteMedia(ctx context.Context, id string) error {
 
 // LoadMedia writes a file to w. URL is one that social.Media or a profile has, of this cluster.
 func (c *Client) LoadMedia(ctx context.Context, url string, w io.Writer) error {
-	resp, err := c.stream(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if _, err := io.Copy(w, resp.Body); err != nil {
-		return fmt.Errorf("client: reading %s: %w", url, err)
-	}
-	return nil
+	return c.download(ctx, url, url, w)
 }
 
 // SetAvatar uploads the avatar of the client's own account.

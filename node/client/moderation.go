@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"grapevine/services/social"
 )
@@ -25,7 +24,9 @@ func (c *Client) Appeal(ctx context.Context, in Appeal) (out social.Report, err 
 
 // Reports lists the reports in a state, ReportOpen or ReportResolved, newest first.
 func (c *Client) Reports(ctx context.Context, state string, cut social.Cut) (out Gathered[social.Report], err error) {
-	return out, c.call(ctx, "GET", moderationPath+"reports?state="+url.QueryEscape(state)+strings.Replace(cutQuery(cut), "?", "&", 1), nil, &out)
+	q := cutValues(cut)
+	q.Set("state", state)
+	return out, c.call(ctx, "GET", moderationPath+"reports?"+q.Encode(), nil, &out)
 }
 
 // Moderate acts on a post, an account or a report.
@@ -50,7 +51,7 @@ func (c *Client) InspectPosts(ctx context.Context, ref string, cut social.Cut) (
 
 // SetRole gives an account a role.
 func (c *Client) SetRole(ctx context.Context, ref string, role social.Role) (out social.User, err error) {
-	return out, c.call(ctx, "PUT", userPath(ref)+"/role", NewRole{role}, &out)
+	return out, c.call(ctx, "PUT", userPath(ref)+"/role", NewRole{Role: role}, &out)
 }
 
 // GiveResetCode returns a code for ResetPassword. With twoFactor, its use also turns that off.

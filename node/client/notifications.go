@@ -27,7 +27,7 @@ func (c *Client) UnreadNotifications(ctx context.Context) (out Unread, err error
 
 // ReadNotifications marks all notifications up to an id as read.
 func (c *Client) ReadNotifications(ctx context.Context, upTo string) error {
-	return c.call(ctx, "POST", "/v1/notifications/read", ReadUpTo{upTo}, nil)
+	return c.call(ctx, "POST", "/v1/notifications/read", ReadUpTo{UpTo: upTo}, nil)
 }
 
 // DismissNotification hides a notification for good.
@@ -47,7 +47,7 @@ func (c *Client) Markers(ctx context.Context) (out social.Markers, err error) {
 
 // SetMarker saves how far the client's account has read a timeline, "home" or "notifications".
 func (c *Client) SetMarker(ctx context.Context, timeline, id string) (out social.Marker, err error) {
-	return out, c.call(ctx, "PUT", "/v1/markers/"+url.PathEscape(timeline), NewMarker{id}, &out)
+	return out, c.call(ctx, "PUT", "/v1/markers/"+url.PathEscape(timeline), NewMarker{LastReadID: id}, &out)
 }
 
 // NotificationPreferences returns the preferences of the client's account.

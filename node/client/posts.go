@@ -137,7 +137,7 @@ func cutValues(cut social.Cut) url.Values {
 
 // Vote votes in the poll of a post, in place of an earlier vote.
 func (c *Client) Vote(ctx context.Context, id string, choices ...int) error {
-	return c.call(ctx, "PUT", postPath(id)+"/vote", Vote{choices}, nil)
+	return c.call(ctx, "PUT", postPath(id)+"/vote", Vote{Choices: choices}, nil)
 }
 
 // Bookmark bookmarks a post.

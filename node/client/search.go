@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"net/url"
 	"strconv"
 	"time"
 
@@ -28,10 +27,10 @@ func (c *Client) SearchTags(ctx context.Context, in social.Search, cut social.Cu
 }
 
 func searchPath(in social.Search, cut social.Cut) string {
-	q := url.Values{}
+	q := cutValues(cut)
 	for name, value := range map[string]string{
 		"q": in.Query, "type": string(in.Type), "sort": string(in.Order), "author": in.Author,
-		"tag": in.Tag, "lang": in.Language, "cursor": cut.Cursor,
+		"tag": in.Tag, "lang": in.Language,
 	} {
 		if value != "" {
 			q.Set(name, value)
@@ -41,9 +40,6 @@ func searchPath(in social.Search, cut social.Cut) string {
 		if !at.IsZero() {
 			q.Set(name, at.UTC().Format(time.RFC3339Nano))
 		}
-	}
-	if cut.Limit != 0 {
-		q.Set("limit", strconv.Itoa(cut.Limit))
 	}
 	return "/v1/search?" + q.Encode()
 }

@@ -101,8 +101,4 @@ func (c *Client) DeletePost(ctx context.Context, id string) error {
 func userPath(ref string) string { return "/v1/users/" + url.PathEscape(ref) }
 func postPath(id string) string  { return "/v1/posts/" + url.PathEscape(id) }
 
-func list[T any](ctx context.Context, c *Client, path string, cut social.Cut) (out social.Page[T], err error) {
-	return out, c.call(ctx, "GET", path+cutQuery(cut), nil, &out)
-}
-
 func cutQuery(cut social.Cut) string { return postQuery(cut, nil) }
