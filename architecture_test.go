@@ -17,7 +17,7 @@ import (
 // in package x_test may import any layer.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit"},
-	1: {"store", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
+	1: {"store", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},
 	2: {"store/badgerdb", "store/memdb", "store/ring", "store/rowcache", "store/storetest", "store/archive", "node/apitypes"},
 	3: {"store/replica", "store/depot", "store/blocks", "services/platform/schema", "services/platform/cache", "services/platform/scatter", "services/platform/logtail"},
 	4: {"node/client", "node/ops/trace", "services/users", "services/moderation/policy", "services/graph", "services/posts", "services/timeline", "services/lists", "services/takeout", "services/trends", "services/notify", "services/conversations", "services/filters", "services/platform/files", "services/platform/delivery", "services/search/text", "services/platform/servicetest"},

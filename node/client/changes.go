@@ -9,12 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-
-	"grapevine/services/social"
 )
-
-// Change is a line of the change feed.
-type Change = social.Change
 
 // Beginning is the cursor before everything that there is.
 const Beginning = "beginning"

@@ -11,12 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-
-	"grapevine/services/social"
 )
-
-// StreamClosed is the data of a closed event.
-type StreamClosed = social.StreamClosed
 
 // maxEvent bounds the bytes of a line of a stream.
 const maxEvent = 1 << 20

@@ -1,9 +1,9 @@
 package client
 
 import (
-	"grapevine/services/platform/text"
 	"grapevine/services/social"
 	"grapevine/store"
+	"grapevine/store/archive"
 )
 
 // The types of the domain, so that programs need no other package than this one. Their
@@ -21,6 +21,7 @@ type (
 	Notice           = social.Notice
 	Session          = social.Session
 	LogIn            = social.LogIn
+	AuthorizedApp    = social.AuthorizedApp
 	Relation         = social.Relation
 	Related          = social.Related
 	RelationCounts   = social.RelationCounts
@@ -63,7 +64,8 @@ type (
 	CommunityPatch       = social.CommunityPatch
 
 	// Entity is a part of a post's text that leads somewhere.
-	Entity = text.Entity
+	Entity     = social.Entity
+	EntityType = social.EntityType
 	// Thread is a post with what it answers and what answers it.
 	Thread[T any] = social.Thread[T]
 
@@ -129,8 +131,28 @@ type (
 	BulkLine = social.BulkLine
 	Skip     = social.Skip
 
+	Change       = social.Change
+	ChangeOp     = social.ChangeOp
+	StreamClosed = social.StreamClosed
+
+	// InsightFigures are the figures in Insights.
+	InsightFigures = social.Insights
+	Period         = social.Period
+	Newcomers      = social.Newcomers
+	TagUse         = social.TagUse
+	LanguageUse    = social.LanguageUse
+
 	// Coverage tells how many partitions answered.
 	Coverage = store.Coverage
+	// EngineStats describes a node's storage engine.
+	EngineStats = store.EngineStats
+
+	// BackupFile is the file to which a backup is written, such as an *os.File.
+	BackupFile = archive.File
+	// BackupSummary describes the contents of a backup.
+	BackupSummary = archive.Summary
+	// BackupHeader says of which cluster a backup was taken, and when.
+	BackupHeader = archive.Header
 )
 
 // The values of these types.
@@ -139,6 +161,19 @@ const (
 	Unlisted  = social.Unlisted
 	Followers = social.Followers
 	Direct    = social.Direct
+
+	EntityMention = social.EntityMention
+	EntityTag     = social.EntityTag
+	EntityLink    = social.EntityLink
+
+	FilterWarn      = social.FilterWarn
+	FilterBlur      = social.FilterBlur
+	FilterHide      = social.FilterHide
+	InHome          = social.InHome
+	InNotifications = social.InNotifications
+	InPublic        = social.InPublic
+	InThread        = social.InThread
+	InAccount       = social.InAccount
 
 	Requested = social.Requested
 	Friends   = social.Friends
@@ -188,6 +223,14 @@ const (
 	ActDelete        = social.ActDelete
 	ActApprove       = social.ActApprove
 	ActDismiss       = social.ActDismiss
+	ActRole          = social.ActRole
+	ActReset         = social.ActReset
+	ActSettings      = social.ActSettings
+	ActCommunity     = social.ActCommunity
+	ActAddFilter     = social.ActAddFilter
+	ActRemoveFilter  = social.ActRemoveFilter
+	ActInvite        = social.ActInvite
+	ActEndInvite     = social.ActEndInvite
 
 	JobWaiting = social.JobWaiting
 	JobLeased  = social.JobLeased

@@ -53,7 +53,7 @@ type Post struct {
 	Pinned         bool   `json:"pinned,omitempty" doc:"Whether the post is pinned to the author's profile."`
 	Language       string `json:"language,omitempty" doc:"The language that the author gave, as a BCP 47 tag such as en or pt-BR."`
 
-	Entities      []text.Entity `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in order and without overlaps. Offsets count code points, not bytes or UTF-16 units. An entity's text is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
+	Entities      []Entity      `json:"entities,omitempty" nullable:"false" doc:"The mentions, hashtags and links in the text, in order and without overlaps. Offsets count code points, not bytes or UTF-16 units. An entity's text is [...text].slice(start, end).join('') in JavaScript, String(String.UnicodeScalarView(Array(text.unicodeScalars)[start..<end])) in Swift, text.substring(text.offsetByCodePoints(0, start), text.offsetByCodePoints(0, end)) in Java, string([]rune(text)[start:end]) in Go and text[start:end] in Python."`
 	ReplyTo       string        `json:"reply_to,omitempty" doc:"The ID of the post that this is a reply to. Absent if you may not see that post, or if it was deleted."`
 	ReplyToAuthor string        `json:"reply_to_author,omitempty" doc:"The user ID of the author of that post. Absent if reply_to is."`
 	Poll          *Poll         `json:"poll,omitempty"`
@@ -64,6 +64,19 @@ type Post struct {
 	Filtered      []FilterMatch `json:"filtered,omitempty" nullable:"false" doc:"Your filters that match the post. In a list that has a context, only those for that context."`
 	Reposted      *Post         `json:"reposted,omitempty" doc:"The reposted post."`
 }
+
+// Entity is a mention, a hashtag or a link in the text of a post.
+type Entity = text.Entity
+
+// EntityType says which of these an Entity is.
+type EntityType = text.Type
+
+// The types of entities.
+const (
+	EntityMention = text.Mention
+	EntityTag     = text.Tag
+	EntityLink    = text.Link
+)
 
 // Recipients returns the ids of the accounts that may see a direct or followers-only post because it is
 // addressed to them.
