@@ -42,20 +42,6 @@ const (
 	MailModerated = "moderated"
 )
 
-// Letter is an e-mail to the owner of an account.
-//
-// Deprecated: Use MailMessage.
-type Letter = MailMessage
-
-// The templates of e-mail.
-//
-// Deprecated: Use MailConfirm, MailReset and MailModerated.
-const (
-	LetterConfirm   = MailConfirm
-	LetterReset     = MailReset
-	LetterModerated = MailModerated
-)
-
 // ApplicationKey describes a key with which an application reads the change feed.
 type ApplicationKey struct {
 	ID          string     `json:"id" doc:"Identifies the key. It grants no access."`
