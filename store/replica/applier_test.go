@@ -52,7 +52,7 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 				{Key: k, Row: crdt.Row{Fields: []crdt.Field{{ID: 1, Birth: receipt.Dot, Dot: dot, Time: 1, Value: []byte("e")}}}},
 			}})
 		}
-		if _, err := s.handlePush(t.Context(), "node-b", edits.append(nil, plainBatch)); err != nil {
+		if _, err := s.handlePush(t.Context(), "node-b", edits.append(nil)); err != nil {
 			t.Fatal(err)
 		}
 		for i := range 60 {

@@ -10,8 +10,8 @@ import (
 
 // A bundle is one message with everything that a node has for a peer: the batches of all owner
 // sets that both belong to, and acknowledgements. Its first byte says whether a client waits for
-// its acknowledgement. Each part follows as its length and a message of protoMessage, except that
-// a batch does not name its coordinator, which is the sender.
+// its acknowledgement. Each part follows with its length first. It is either ackMark and
+// acknowledgements, or a batch without the name of its coordinator, which is the sender.
 const bundlePatient, bundleAwaited = 0, 1
 
 // bundleBytes is the size at which a bundle is full.

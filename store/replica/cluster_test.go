@@ -31,12 +31,8 @@ type cluster struct {
 	bits  uint8 // there are 2^bits partitions
 	// routes, if not nil, wraps the router of nodes that start.
 	routes func(replica.Router) replica.Router
-	// earlier has the nodes that start as a build without protocols of later versions.
-	earlier map[p2p.NodeID]bool
-	// unbundled has those that start as a build with wire 3.
-	unbundled map[p2p.NodeID]bool
-	// unrelayed has those that start as a build with wire 4.
-	unrelayed map[p2p.NodeID]bool
+	// previous has the nodes that start without the protocols that the previous release lacks.
+	previous map[p2p.NodeID]bool
 	// edges has the nodes that start as edge nodes.
 	edges map[p2p.NodeID]bool
 	// calling, if set, is called before each call between nodes.
@@ -121,14 +117,14 @@ func (c *cluster) start(id p2p.NodeID) *node {
 	var err error
 	n.store, err = replica.Open(replica.Config{
 		Self: id, Engine: n.db, Found: found, Weight: 100, Edge: c.edges[id],
-		Transport: c.transport(net.Transport()), Broadcaster: checkedGossip{Broadcaster: net.Broadcaster(), cluster: c}, Members: net.Members(),
+		Transport: c.transport(net.Transport()), Broadcaster: net.Broadcaster(), Members: net.Members(),
 		Router:  c.router(routing.New(routing.Config{Self: id, Alive: net.Members().Alive})),
 		Indexed: c.indexed,
 		Public:  c.public,
 		Stamp:   func(k store.Key) uint64 { return uint64(len(k.Sort)) + uint64(k.Slot%4) },
 		WriteVersion: func(f store.Family) int {
 			if f == recent {
-				return 2
+				return replica.Wire
 			}
 			return 1
 		},
@@ -162,14 +158,8 @@ func (c *cluster) indexed(f store.Family) bool {
 // transport wraps the transport of a node as its build requires.
 func (c *cluster) transport(t p2p.Transport) p2p.Transport {
 	t = recordingTransport{t, c}
-	if c.earlier[t.Self()] {
-		return earlierTransport{t, []string{"/2", "/4", "/5"}}
-	}
-	if c.unbundled[t.Self()] {
-		return earlierTransport{t, []string{"/4", "/5"}}
-	}
-	if c.unrelayed[t.Self()] {
-		return earlierTransport{t, []string{"/5"}}
+	if c.previous[t.Self()] {
+		return previousTransport{t}
 	}
 	return t
 }
@@ -183,9 +173,6 @@ func (t recordingTransport) Call(ctx context.Context, to p2p.NodeID, protocol st
 	if told := t.cluster.calling.Load(); told != nil {
 		(*told)(t.Self(), to, protocol)
 	}
-	if protocol == "replica/push" || protocol == "replica/hold" {
-		t.cluster.everyBuildReads(protocol, request)
-	}
 	return t.Transport.Call(ctx, to, protocol, request)
 }
 
@@ -196,37 +183,10 @@ func (t recordingTransport) Send(ctx context.Context, to p2p.NodeID, protocol st
 	return t.Transport.Send(ctx, to, protocol, message)
 }
 
-// everyBuildReads fails the test unless a batch has the version of the first release.
-func (c *cluster) everyBuildReads(way string, batch []byte) {
-	if batch[0] != 1 {
-		c.t.Errorf("a batch of version %d goes by %s", batch[0], way)
-	}
-}
+type previousTransport struct{ p2p.Transport }
 
-// checkedGossip is a Broadcaster, or one of its topics.
-type checkedGossip struct {
-	p2p.Broadcaster
-	p2p.Topic
-	cluster *cluster
-}
-
-func (g checkedGossip) Join(name string, receive func(p2p.NodeID, []byte)) (_ p2p.Topic, err error) {
-	g.Topic, err = g.Broadcaster.Join(name, receive)
-	return g, err
-}
-
-func (g checkedGossip) Publish(ctx context.Context, batch []byte) error {
-	g.cluster.everyBuildReads("gossip", batch)
-	return g.Topic.Publish(ctx, batch)
-}
-
-type earlierTransport struct {
-	p2p.Transport
-	lacks []string // ends of protocol names
-}
-
-func (t earlierTransport) Handle(protocol string, h p2p.Handler) {
-	if !slices.ContainsFunc(t.lacks, func(version string) bool { return strings.HasSuffix(protocol, version) }) {
+func (t previousTransport) Handle(protocol string, h p2p.Handler) {
+	if !strings.HasSuffix(protocol, fmt.Sprint("/", replica.Wire)) {
 		t.Transport.Handle(protocol, h)
 	}
 }

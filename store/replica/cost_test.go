@@ -168,7 +168,7 @@ func TestBatchesGoByGossipOnlyWhileAnOwnerIsHardToReachAndNobodyRelays(t *testin
 			t.Errorf("with a relay: %v", c.net.Traffic())
 		}
 		c.net.Heal()
-		c.unrelayed = map[p2p.NodeID]bool{id(1): true}
+		c.previous = map[p2p.NodeID]bool{id(1): true}
 		c.crash(id(1))
 		c.start(id(1))
 		c.settle()

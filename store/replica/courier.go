@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -15,8 +14,7 @@ import (
 const (
 	// courierBytes bounds what is queued for a peer. Batches that are dropped are pushed later.
 	courierBytes = 16 << 20
-	// courierRest is the least time that a courier is idle before it ends. It is also how often a
-	// peer that refused bundles is offered one again.
+	// courierRest is the least time that a courier is idle before it ends.
 	courierRest = time.Minute
 	// detourTime is the least time that batches for a peer go by gossip after a failure.
 	detourTime = 10 * time.Second
@@ -46,9 +44,8 @@ func newCouriers() *couriers {
 
 // courier has what is to be sent to one peer. When the first envelope is due, all leave together.
 type courier struct {
-	urgent    chan struct{} // signals an envelope that is due now
-	timer     *time.Timer   // fires at due
-	unbundled bool          // the peer's build takes no bundles; only runCourier uses it
+	urgent chan struct{} // signals an envelope that is due now
+	timer  *time.Timer   // fires at due
 
 	// Guarded by couriers.mu.
 	queue []envelope
@@ -141,7 +138,7 @@ func (s *Store) runCourier(to p2p.NodeID, c *courier) {
 			if !used && s.couriers.retire(to) {
 				return
 			}
-			used, c.unbundled = false, false
+			used = false
 			continue
 		case <-s.ctx.Done():
 			return
@@ -149,30 +146,30 @@ func (s *Store) runCourier(to p2p.NodeID, c *courier) {
 		used = true
 		for queue := s.couriers.take(c); len(queue) > 0; {
 			bundle, n := encodeBundle(queue)
-			s.carry(to, c, bundle, queue[:n])
+			s.carry(to, bundle, queue[:n])
 			queue = queue[n:]
 		}
 	}
 }
 
-// carry sends a bundle. If that fails, it sends its envelopes one by one with the protocols of
-// earlier builds, the last of which is gossip.
-func (s *Store) carry(to p2p.NodeID, c *courier, bundle []byte, contents []envelope) {
+// carry sends a bundle. If the peer is hard to reach, the batches go by gossip instead, and only the
+// acknowledgements are sent directly.
+func (s *Store) carry(to p2p.NodeID, bundle []byte, contents []envelope) {
 	s.couriers.pace.Allow()
-	if !c.unbundled && !s.avoids(to) {
-		err := s.links.Send(s.ctx, to, protoBundle, bundle)
-		if c.unbundled = errors.Is(localError(err), errNotServing); !c.unbundled && s.sent(to, err) {
-			return
+	if !s.avoids(to) && s.sent(to, s.links.Send(s.ctx, to, protoBundle, bundle)) {
+		return
+	}
+	var acks []envelope
+	for _, e := range contents {
+		if e.of == nil {
+			acks = append(acks, e)
+		} else {
+			s.gossip(e.of.topic, e.message)
 		}
 	}
-	for _, e := range contents {
-		switch {
-		case !s.avoids(to) && s.sent(to, s.links.Send(s.ctx, to, protoMessage, e.message)):
-		case e.of == nil:
-			s.sent(to, s.links.Send(s.ctx, to, protoAck, e.message[1:]))
-		default:
-			s.gossip(e.of.topic, s.plain(e.message))
-		}
+	if len(acks) > 0 {
+		bundle, _ = encodeBundle(acks) // they all fitted into the first
+		s.sent(to, s.links.Send(s.ctx, to, protoBundle, bundle))
 	}
 }
 
@@ -196,18 +193,14 @@ func (c *couriers) retire(to p2p.NodeID) bool {
 }
 
 // direct reports whether batches go straight to each of their other owners. If one of them is hard
-// to reach, or runs the first release, they go by gossip, which costs more and finds a way around.
+// to reach, they go by gossip, which costs more and finds a way around.
 func (s *Store) direct(set *ownerSet) bool {
 	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.avoids(peer) || !s.alive(peer) })
 }
 
 // spread seals a delivery and sends it. Only gossip may have to wait.
 func (s *Store) spread(d *delivery, direct bool) {
-	version := byte(plainBatch)
-	if direct {
-		version = packedBatch
-	}
-	s.outbox.seal(d, version, time.Now())
+	s.outbox.seal(d, time.Now())
 	s.metrics.published.Add(float64(len(d.message)))
 	if !direct {
 		s.gossip(d.topic, d.message)

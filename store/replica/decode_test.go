@@ -28,17 +28,17 @@ func someDelta() delta {
 
 func FuzzDecodeBatch(f *testing.F) {
 	b := batch{coordinator: "node-a", number: 7, ring: 8, deltas: []delta{someDelta(), someDelta()}}
-	f.Add(b.append(nil, plainBatch))
-	f.Add(b.append(nil, packedBatch))
+	f.Add(b.appendPlain(nil))
+	f.Add(b.append(nil))
 	f.Fuzz(func(t *testing.T, message []byte) {
 		b, err := decodeBatch(message, eighth)
 		if err != nil {
 			return
 		}
-		for _, version := range []byte{plainBatch, packedBatch} {
-			again, err := decodeBatch(b.append(nil, version), eighth)
+		for _, encoded := range [][]byte{b.appendPlain(nil), b.append(nil)} {
+			again, err := decodeBatch(encoded, eighth)
 			if err != nil || !reflect.DeepEqual(again.deltas, b.deltas) || again.coordinator != b.coordinator || again.number != b.number || again.ring != b.ring {
-				t.Errorf("%+v came back from version %d as %+v, %v", b, version, again, err)
+				t.Errorf("%+v came back from version %d as %+v, %v", b, encoded[0], again, err)
 			}
 		}
 	})
@@ -56,12 +56,12 @@ func entries(n int, start string, value []byte) *batch {
 func TestAPackedBatchSaysTheSameInFewerBytes(t *testing.T) {
 	t.Parallel()
 	b := entries(100, strings.Repeat("h", 35), nil)
-	plain, envelope := b.append(nil, plainBatch), b.append(nil, packedBatch)
+	plain, envelope := b.appendPlain(nil), b.append(nil)
 	if 4*len(envelope) > len(plain) {
 		t.Errorf("%d bytes of %d", len(envelope), len(plain))
 	}
 	got, err := decodeBatch(envelope, eighth)
-	if err != nil || !bytes.Equal(got.append(nil, plainBatch), plain) {
+	if err != nil || !bytes.Equal(got.appendPlain(nil), plain) {
 		t.Fatalf("it came back as %+v, %v", got, err)
 	}
 	if got.bytes < int64(len(plain))*9/10 {
@@ -73,7 +73,7 @@ func TestAPackedBatchStandsForNoMoreThanAMessageHolds(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 1000)
 	for what, b := range map[string]*batch{"keys": entries(600, long, nil), "rows": entries(600, "", []byte(long))} {
-		if _, err := decodeBatch(b.append(nil, packedBatch), eighth); !errors.Is(err, errMalformed) {
+		if _, err := decodeBatch(b.append(nil), eighth); !errors.Is(err, errMalformed) {
 			t.Errorf("repeated %s: %v", what, err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestAPackedBatchStandsForNoMoreThanAMessageHolds(t *testing.T) {
 
 func FuzzDecodeBundle(f *testing.F) {
 	b := batch{coordinator: "node-a", number: 7, ring: 8, deltas: []delta{someDelta()}}
-	bundle, _ := encodeBundle([]envelope{{b.append(nil, packedBatch), &delivery{}}, {message: []byte{ackMark, ackCopy}}})
+	bundle, _ := encodeBundle([]envelope{{b.append(nil), &delivery{}}, {message: []byte{ackMark, ackCopy}}})
 	f.Add(bundle)
 	f.Fuzz(func(t *testing.T, message []byte) {
 		parts, _, err := decodeBundle(message)

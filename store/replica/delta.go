@@ -21,7 +21,7 @@ type delta struct {
 	rows      []store.Entry // changes, in the sense of crdt.Row
 }
 
-// append encodes a delta. If its keys are packed, a byte before each row says whether that is left
+// append encodes a delta. A byte before each row says whether that is left
 // out because it is like the one before, as new rows without a value are.
 func (d *delta) append(b []byte, keys *keyList) []byte {
 	b = causal.AppendDot(b, d.dot)
@@ -29,11 +29,9 @@ func (d *delta) append(b []byte, keys *keyList) []byte {
 	b = binary.AppendUvarint(b, uint64(len(d.rows)))
 	var before []byte
 	for _, e := range d.rows {
-		if b = keys.append(b, e.Key); keys.packs {
-			b = append(b, rowFollows)
-		}
+		b = append(keys.append(b, e.Key), rowFollows)
 		at := len(b)
-		if b = e.Row.Append(b); keys.packs && bytes.Equal(b[at:], before) {
+		if b = e.Row.Append(b); bytes.Equal(b[at:], before) {
 			b = append(b[:at-1], rowRepeats)
 		} else {
 			before = b[at:]
@@ -191,12 +189,12 @@ type batch struct {
 	bytes       int64 // of its keys and rows, if it was decoded
 }
 
-// The first byte of an encoded batch. Only messages have packed ones: all who take those read them.
+// The first byte of an encoded batch. Plain batches are only read: see previous.go.
 const plainBatch, packedBatch = 1, 2
 
-func (b *batch) append(out []byte, version byte) []byte {
-	keys := keyList{packs: version == packedBatch}
-	out = append(out, version, byte(len(b.coordinator)))
+func (b *batch) append(out []byte) []byte {
+	keys := keyList{packs: true}
+	out = append(out, packedBatch, byte(len(b.coordinator)))
 	out = append(out, b.coordinator...)
 	out = binary.BigEndian.AppendUint64(out, b.number)
 	out = binary.BigEndian.AppendUint64(out, b.ring)
@@ -205,16 +203,6 @@ func (b *batch) append(out []byte, version byte) []byte {
 		out = b.deltas[i].append(out, &keys)
 	}
 	return out
-}
-
-// plain returns a batch of this node as every build reads it.
-func (s *Store) plain(message []byte) []byte {
-	if message[0] == packedBatch {
-		if b, err := decodeBatch(message, s.partitionOf); err == nil { // else no peer takes it either
-			return b.append(nil, plainBatch)
-		}
-	}
-	return message
 }
 
 // decodeBatch decodes a whole message. The batch aliases it.

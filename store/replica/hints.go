@@ -117,7 +117,7 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 	err := context.DeadlineExceeded
 	select {
 	case <-d.sealed:
-		_, err = s.links.Call(ctx, peer, protoHold, s.plain(d.message))
+		_, err = s.links.Call(ctx, peer, protoHold, d.message)
 	case <-ctx.Done():
 	}
 	d.mu.Lock()

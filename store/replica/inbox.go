@@ -13,14 +13,15 @@ import (
 // end in a number has version 1.
 const Wire = 5
 
+// previousWire is the Wire of the previous release, which every peer speaks.
+const previousWire = 4
+
 // The protocol names of this package.
 const (
-	protoBundle   = "replica/bundle/4" // one-way: messages of protoMessage, see encodeBundle
+	protoBundle   = "replica/bundle/4" // one-way: batches and acknowledgements, see encodeBundle
 	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied
-	protoMessage  = "replica/letter/2" // one-way: batch, or ackMark and what protoAck takes
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
-	protoAck      = "replica/ack"      // one-way: numbers of durable batches
 	protoRing     = "replica/ring"     // ring view -> ring view
 	protoSeen     = "replica/seen"     // replica -> highest known sequence numbers
 	protoSync     = "replica/sync"     // digests
@@ -34,32 +35,17 @@ const (
 	protoFill     = "replica/fill/4"   // reads of any kind -> their results; the feed has their changes from now on
 	protoFeed     = "replica/feed/4"   // one-way, unless a write waits: changes of rows that the receiver caches
 	protoFlush    = "replica/flush/4"  // row groups -> nothing, when no cache serves their old rows
-	protoWrite    = "replica/write"    // write on behalf of another node: see writeProtocol
 	protoRestore  = "replica/restore"  // rows of a backup
 )
 
-// writeProtocol returns the name of a version of the protocol for writes. All versions have
-// the same messages. A write that earlier builds would misunderstand is sent with a version
-// that they do not speak: Ends came with 2, and families with that of Config.WriteVersion.
-func writeProtocol(version int) string {
-	if version == 1 {
-		return protoWrite
-	}
-	return fmt.Sprintf("%s/%d", protoWrite, version)
-}
+// writeProtocol returns the name of a version of the protocol that forwards a write to its
+// coordinator. All versions have the same messages; see writeVersion for their purpose.
+func writeProtocol(version int) string { return fmt.Sprintf("replica/write/%d", version) }
 
 // ackMark begins a message with acknowledgements. No batch has this version.
 const ackMark = 0
 
-func (s *Store) handleMessage(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
-	if len(message) > 0 && message[0] == ackMark {
-		return s.handleAck(ctx, from, message[1:])
-	}
-	s.receiveBatch(from, message)
-	return nil, nil
-}
-
-// receiveBatch applies a batch that came by gossip or from an earlier build.
+// receiveBatch applies a batch that came by gossip.
 func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
 	if s.guard.shuns(from, time.Now()) {
 		s.metrics.shunned.Inc()

@@ -17,7 +17,7 @@ func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
 	var said strings.Builder
 	s := &Store{log: slog.New(slog.NewTextHandler(&said, nil)), seldom: rate.Sometimes{Interval: laterInterval}}
 	b := batch{coordinator: "node-a", number: 7, deltas: []delta{someDelta()}}
-	later := b.append(nil, packedBatch)
+	later := b.append(nil)
 	later[0]++
 	_, batchErr := decodeBatch(later, eighth)
 	view := ring.NewView(ring.Cluster{ID: "c"}).Append(nil)

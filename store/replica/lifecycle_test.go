@@ -441,7 +441,7 @@ func TestAnEmptyDiskDoesNotAnswerForAFullOne(t *testing.T) {
 func TestAPeerThatSendsGarbageGoesUnread(t *testing.T) {
 	simulate(t, 3, lan, func(c *cluster) {
 		for range 100 {
-			for _, protocol := range []string{"push", "hold", "letter/2", "bundle/4", "writes/4", "ack", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write"} {
+			for _, protocol := range []string{"push", "hold", "bundle/4", "writes/4", "ack", "ring", "seen", "sync", "vecs", "fetch", "snapshot", "read", "write", "write/4"} {
 				c.net.Inject(id(2), id(0), "replica/"+protocol, []byte("garbage"))
 			}
 		}

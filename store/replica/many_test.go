@@ -91,15 +91,6 @@ func TestABatchIsReadElsewhereIfAPeerHangsOrIsGone(t *testing.T) {
 	}
 }
 
-func TestABatchIsReadFromEarlierBuilds(t *testing.T) {
-	t.Parallel()
-	amongEarlier(t, func(c *cluster, _ int, _ []p2p.NodeID, other p2p.NodeID) {
-		written := c.fill(50, "v")
-		c.settle()
-		c.readAll(c.t.Context(), other, written)
-	})
-}
-
 func TestABatchMayBeLargerThanAMessage(t *testing.T) {
 	t.Parallel()
 	simulateBits(t, 6, 4, lan, func(c *cluster) {

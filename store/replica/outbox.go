@@ -202,13 +202,13 @@ func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *deliv
 
 // seal encodes a delivery and closes it to further deltas. If the outbox is too large, it
 // drops the oldest deliveries and leaves them to anti-entropy.
-func (o *outbox) seal(d *delivery, version byte, now time.Time) {
+func (o *outbox) seal(d *delivery, now time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.open[d.topic] == d {
 		delete(o.open, d.topic)
 	}
-	o.encoded = d.batch.append(o.encoded[:0], version)
+	o.encoded = d.batch.append(o.encoded[:0])
 	d.message, d.sent = slices.Clone(o.encoded), now
 	d.batch.deltas = nil
 	o.bytes += len(d.message) - d.size

@@ -90,7 +90,7 @@ func (s *Store) push(ctx context.Context, d *delivery, peer p2p.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, maxAckTimeout)
 	defer cancel()
 	s.metrics.pushed.Inc()
-	reply, err := s.links.Call(ctx, peer, protoPush, s.plain(d.message))
+	reply, err := s.links.Call(ctx, peer, protoPush, d.message)
 	if err != nil {
 		return localError(err)
 	}

@@ -21,7 +21,7 @@ const seeWait = 250 * time.Millisecond
 type demand struct {
 	Needs  []byte `cbor:"1,keyasint,omitempty"` // vector of the writes that the session must see
 	Quorum bool   `cbor:"2,keyasint,omitempty"`
-	// Everyone is set besides Quorum: other builds then ask a majority.
+	// Everyone extends Quorum to all reachable owners.
 	Everyone bool `cbor:"3,keyasint,omitempty"`
 }
 

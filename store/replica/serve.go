@@ -16,7 +16,7 @@ import (
 )
 
 // readRequest is a read on behalf of another node. At most one of Keys, Range, Index and
-// Counted is set.
+// Counted is set. Key 8 must not be reused.
 type readRequest struct {
 	Partition store.Partition   `cbor:"1,keyasint"`
 	Demand    demand            `cbor:"2,keyasint"`
@@ -25,7 +25,6 @@ type readRequest struct {
 	Index     *store.IndexRange `cbor:"5,keyasint,omitempty"`
 	Wanted    []bool            `cbor:"6,keyasint,omitempty"` // partitions of Index
 	Needs     []partitionDemand `cbor:"7,keyasint,omitempty"`
-	Count     bool              `cbor:"8,keyasint,omitempty"` // return the number of rows in Range, not the rows
 	Seen      []byte            `cbor:"9,keyasint,omitempty"` // a vector: return only the rows in Range that are not in it (see News)
 	ID        string            `cbor:"10,keyasint,omitempty"`
 	Counted   []store.Range     `cbor:"11,keyasint,omitempty"` // return the number of rows in each
@@ -38,10 +37,9 @@ type partitionDemand struct {
 }
 
 // readReply has the result of a read. Rows has one row per element of Keys, in the same
-// order; for other reads, each element is a key and a row.
+// order; for other reads, each element is a key and a row. Key 2 must not be reused.
 type readReply struct {
 	Rows   [][]byte `cbor:"1,keyasint"`
-	Count  int      `cbor:"2,keyasint,omitempty"`
 	Now    []byte   `cbor:"3,keyasint,omitempty"` // the vector of the answering node when it compared Seen
 	Counts []int    `cbor:"4,keyasint,omitempty"` // of Counted
 	More   bool     `cbor:"5,keyasint,omitempty"` // Rows ends early, because the rest does not fit into the message
@@ -85,7 +83,7 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 	switch {
 	case request.Range != nil:
 		r := *request.Range
-		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > maxRead && !request.Count {
+		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > maxRead {
 			return readReply{}, errMalformed
 		}
 		return s.handleRange(ctx, r, request)
@@ -100,15 +98,9 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 
 func (s *Store) handleRange(ctx context.Context, r store.Range, request readRequest) (reply readReply, err error) {
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
-		switch {
-		case request.Count:
-			var counts []int
-			if counts, err = s.countLocal([]store.Range{r}); err == nil {
-				reply.Count = counts[0]
-			}
-		case request.Seen != nil:
+		if request.Seen != nil {
 			reply, err = s.handleNews(r, request)
-		default:
+		} else {
 			reply, err = entriesReply(s.scanLocal(r))
 		}
 		return err
@@ -271,30 +263,14 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 	counts := make([]int, 0, len(rs))
 	for len(counts) < len(rs) {
 		part := fitting(rs[len(counts):], func(r store.Range) int { return len(r.Prefix) + len(r.After) })
-		some, err := s.countPart(ctx, node, p, d, part)
-		if err != nil {
+		var reply readReply
+		if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: part}, &reply); err != nil {
 			return nil, err
 		}
-		counts = append(counts, some...)
-	}
-	return counts, nil
-}
-
-func (s *Store) countPart(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, rs []store.Range) ([]int, error) {
-	var reply readReply
-	err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Counted: rs}, &reply)
-	if err != nil || len(reply.Counts) == len(rs) {
-		return reply.Counts, err
-	}
-	// A node of the previous build does not know Counted, so it counts one range at a
-	// time.
-	counts := make([]int, len(rs))
-	for i, r := range rs {
-		var one readReply
-		if err := s.ask(ctx, node, readRequest{Partition: p, Demand: d, Range: &r, Count: true}, &one); err != nil {
-			return nil, err
+		if len(reply.Counts) != len(part) {
+			return nil, errMalformed
 		}
-		counts[i] = one.Count
+		counts = append(counts, reply.Counts...)
 	}
 	return counts, nil
 }
@@ -379,9 +355,9 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
 	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
-	protocol := s.protocolOf(w)
-	if err := s.call(ctx, node, protocol, request, &reply); err != nil {
-		if protocol != protoWrite && errors.Is(err, errNotServing) {
+	version := s.writeVersion(w)
+	if err := s.call(ctx, node, writeProtocol(version), request, &reply); err != nil {
+		if version > previousWire && errors.Is(err, errNotServing) {
 			err = store.ErrEarlierBuild
 		}
 		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long
@@ -406,20 +382,17 @@ func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write,
 	return receipt, nil
 }
 
-// protocolOf returns the protocol for forwarding a write to a coordinator. An earlier
-// build would ignore Ends, and so end newer births too, and would not derive the
-// consequences of rows of families that it does not know.
-func (s *Store) protocolOf(w store.Write) string {
-	version := 1
+// writeVersion returns the version of writeProtocol for a write. A coordinator derives the effects
+// of new rows, so a put in a family that the previous release does not know gets a version that
+// it does not speak.
+func (s *Store) writeVersion(w store.Write) int {
+	version := previousWire
 	for _, m := range w.Mutations {
-		if m.Ends != nil {
-			version = max(version, 2)
-		}
 		if m.Op == store.Put {
 			version = max(version, s.cfg.WriteVersion(m.Key.Family))
 		}
 	}
-	return writeProtocol(version)
+	return version
 }
 
 // traceServed logs a request served for a peer, with the id of the client's request.

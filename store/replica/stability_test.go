@@ -29,7 +29,7 @@ func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 			late := causal.Dot{Replica: 2, Seq: 1}
 			push := func(d causal.Dot, change crdt.Row) {
 				b := batch{coordinator: "node-b", ring: s.Ring().Digest(), deltas: []delta{{dot: d, time: 1, rows: []store.Entry{{Row: change}}}}}
-				if _, err := s.handlePush(t.Context(), "node-b", b.append(nil, plainBatch)); err != nil {
+				if _, err := s.handlePush(t.Context(), "node-b", b.append(nil)); err != nil {
 					t.Fatal(err)
 				}
 			}

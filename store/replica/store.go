@@ -240,8 +240,6 @@ func (s *Store) Serving() <-chan struct{} { return s.known }
 func (s *Store) register() {
 	t := s.links
 	t.Handle(protoRing, s.guarded(s.handleRing))
-	t.Handle(protoAck, s.guarded(s.afterJoin(s.handleAck)))
-	t.Handle(protoMessage, s.guarded(s.afterJoin(s.handleMessage)))
 	t.Handle(protoBundle, s.guarded(s.afterJoin(s.handleBundle)))
 	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
 	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
@@ -257,11 +255,12 @@ func (s *Store) register() {
 	handle(s, protoFill, unlessDraining(s, s.handleFill))
 	handle(s, protoFeed, s.handleFeed)
 	handle(s, protoFlush, s.handleFlush)
-	for version := range Wire {
-		handle(s, writeProtocol(version+1), unlessDraining(s, s.handleWrite))
+	for version := previousWire; version <= Wire; version++ {
+		handle(s, writeProtocol(version), unlessDraining(s, s.handleWrite))
 	}
 	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
 	handle(s, protoRestore, s.handleRestore)
+	s.registerPrevious()
 }
 
 // afterJoin refuses requests that need the ring before this node knows it.

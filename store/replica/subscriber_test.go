@@ -352,20 +352,6 @@ func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	})
 }
 
-func TestNothingIsCachedFromEarlierBuilds(t *testing.T) {
-	t.Parallel()
-	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
-		cache, k := keeper{c, other}, key(slot, "k")
-		for i := range 20 {
-			c.write(everywhere(), owners[0], put(k, strconv.Itoa(i/4)))
-			if cache.shows("", k, strconv.Itoa(i/4)) {
-				t.Error("it was cached")
-			}
-			time.Sleep(300 * time.Millisecond)
-		}
-	})
-}
-
 // TestCachesStayTrueInAStorm reads rows on all nodes while they are written and the cluster is
 // shaken. A session always sees its write, and in the end every cache has what the owners have.
 func TestCachesStayTrueInAStorm(t *testing.T) {

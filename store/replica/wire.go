@@ -14,7 +14,7 @@ import (
 
 // The messages that are sent rarely are CBOR; rows in them have their own encoding.
 // Decoding is bounded, since messages come from the network. Keys and the bounds of
-// scans are strings of any bytes. Builds with wire 3 or less refuse those that are not UTF-8.
+// scans are strings of any bytes.
 var decoding = must(cbor.DecOptions{
 	MaxArrayElements: 1 << 17,
 	MaxNestedLevels:  8,

@@ -31,7 +31,7 @@ type consignment struct {
 }
 
 // WriteMany implements store.Rows. A write that its coordinator has certainly not applied is
-// repeated with Write, which tries the other owners, keeps hints and speaks to earlier builds.
+// repeated with Write, which tries the other owners and keeps hints.
 func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, done func(int, error)) {
 	var all sync.WaitGroup
 	defer all.Wait()

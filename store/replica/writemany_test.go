@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"grapevine/p2p"
 	"grapevine/p2p/simnet"
 	"grapevine/store"
 )
@@ -77,7 +76,7 @@ func TestBackgroundWritesCostMessagesByPeerAndNotByPartition(t *testing.T) {
 			c.mustWriteMany(acrossRing(remove, fmt.Sprint(call))) // ends a put of which some owners know nothing yet
 		}
 		requests, bundles := c.messages("replica/write")/(2*calls), c.messages("replica/bundle")/(2*calls)
-		if requests > 2*(nodes-3) || bundles > 2*nodes*(nodes-1) || c.messages("replica/push", "replica/letter", "owners/") > 0 {
+		if requests > 2*(nodes-3) || bundles > 2*nodes*(nodes-1) || c.messages("replica/push", "owners/") > 0 {
 			t.Errorf("%d writes take %d messages to coordinators and %d bundles: %v", spreadWrites, requests, bundles, c.net.Traffic())
 		}
 		c.expectAcrossRing(fmt.Sprint(calls-1), false)
@@ -125,21 +124,4 @@ func TestBackgroundWritesGoAroundAPeerThatFails(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestABuildWithoutBundlesGetsWritesAndBatchesOneByOne(t *testing.T) {
-	t.Parallel()
-	simulate(t, 5, lan, func(c *cluster) {
-		c.unbundled = map[p2p.NodeID]bool{id(1): true}
-		c.crash(id(1))
-		c.start(id(1))
-		c.settle()
-		time.Sleep(time.Minute)
-		c.net.ResetTraffic()
-		c.mustWriteMany(acrossRing(putV, "k"))
-		c.expectAcrossRing("k", true)
-		if c.bytesTo(id(1), "replica/letter/2") == 0 || c.messages("replica/push", "owners/") > 0 {
-			t.Errorf("sent %v", c.net.Traffic())
-		}
-	})
 }

@@ -11,6 +11,9 @@ import (
 	"grapevine/store"
 )
 
+// This file upgrades data directories that older releases wrote. Their logs, which have no packed
+// keys, need no code of their own: an unpacked list of keys is also a valid packed one.
+
 // reindex adds the families that no earlier build has indexed here to the index, before
 // anything is served. It reads all keys once, when a build that indexes more families
 // starts for the first time. If the disk is full, the next start does it.

@@ -12,17 +12,17 @@ import (
 	"grapevine/store"
 )
 
-// amongEarlier runs a test on four nodes, of which the three owners of a slot run an
-// earlier build.
-func amongEarlier(t *testing.T, test func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID)) {
+// amongPrevious runs a test on four nodes, of which the three owners of a slot run the
+// previous release.
+func amongPrevious(t *testing.T, test func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID)) {
 	t.Helper()
 	simulate(t, 4, simnet.Options{}, func(c *cluster) {
 		const slot = 7
 		ring := c.on(id(0)).Ring()
 		owners := ring.Owners(ring.PartitionOf(slot))
-		c.earlier = map[p2p.NodeID]bool{}
+		c.previous = map[p2p.NodeID]bool{}
 		for _, o := range owners {
-			c.earlier[o] = true
+			c.previous[o] = true
 			c.crash(o)
 			c.start(o)
 			c.settle()
@@ -35,31 +35,28 @@ func amongEarlier(t *testing.T, test func(c *cluster, slot int, owners []p2p.Nod
 	})
 }
 
-// upgrade restarts a node with the later build.
+// upgrade restarts a node with this release.
 func (c *cluster) upgrade(id p2p.NodeID) {
 	c.crash(id)
-	delete(c.earlier, id)
+	delete(c.previous, id)
 	c.start(id)
 	c.settle()
 }
 
-func TestAWriteThatEarlierBuildsWouldMisunderstandIsTakenByOwnersThatDoNot(t *testing.T) {
+func TestAWriteToANewFamilyNeedsAnUpgradedOwner(t *testing.T) {
 	t.Parallel()
-	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
+	amongPrevious(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
 		ctx := context.Background()
 		k := key(slot, "name")
 		first := c.write(ctx, other, put(k, "first"))
 		c.write(ctx, other, store.Write{Mutations: []store.Mutation{{Key: key(slot, "else"), Op: store.Put}}})
 		ending := store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Remove, Ends: []causal.Dot{{Replica: 1, Seq: 1}}}}}
 		fresh := put(store.Key{Slot: store.Slot(slot), Family: recent, Sort: "list"}, "of a family that they do not know")
-		for name, w := range map[string]store.Write{"ends a chosen birth": ending, "is of a recent family": fresh} {
-			_, err := c.on(other).Write(ctx, w)
-			if !errors.Is(err, store.ErrEarlierBuild) || !errors.Is(err, store.ErrUnavailable) {
-				t.Errorf("a write that %s: got %v, want ErrEarlierBuild", name, err)
-			}
+		if _, err := c.on(other).Write(ctx, fresh); !errors.Is(err, store.ErrEarlierBuild) || !errors.Is(err, store.ErrUnavailable) {
+			t.Errorf("got %v, want ErrEarlierBuild", err)
 		}
-		c.upgrade(owners[2])
 		c.write(ctx, other, ending)
+		c.upgrade(owners[2])
 		c.write(ctx, other, fresh)
 		c.settle()
 		if got := c.value(ctx, other, k); got != "first" {
@@ -70,7 +67,7 @@ func TestAWriteThatEarlierBuildsWouldMisunderstandIsTakenByOwnersThatDoNot(t *te
 
 func TestRowsOfFamiliesThatABuildDoesNotKnowAreKeptAndPassedOn(t *testing.T) {
 	t.Parallel()
-	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
+	amongPrevious(t, func(c *cluster, slot int, owners []p2p.NodeID, other p2p.NodeID) {
 		ctx := context.Background()
 		c.upgrade(owners[0])
 		k := store.Key{Slot: store.Slot(slot), Family: recent, Sort: "list"}
@@ -81,21 +78,6 @@ func TestRowsOfFamiliesThatABuildDoesNotKnowAreKeptAndPassedOn(t *testing.T) {
 			if got := c.value(ctx, o, k); got != "new" {
 				t.Errorf("%s reads %q", o, got)
 			}
-		}
-	})
-}
-
-func TestANodeThatTakesNoMessagesGetsBatchesAndAcknowledgementsAtOnce(t *testing.T) {
-	t.Parallel()
-	amongEarlier(t, func(c *cluster, slot int, owners []p2p.NodeID, _ p2p.NodeID) {
-		c.upgrade(owners[0])
-		c.net.ResetTraffic()
-		for _, by := range owners {
-			c.write(c.t.Context(), by, put(key(slot, "k"), "v"))
-			c.settle()
-		}
-		if c.bytesTo(owners[1], "replica/ack") == 0 || c.bytesTo(owners[1], "replica/push", "replica/fetch") > 0 {
-			t.Errorf("sent %v", c.net.Traffic())
 		}
 	})
 }
