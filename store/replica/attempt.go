@@ -8,6 +8,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // giveUp bounds the time in which a read or write is tried at one owner after another.
@@ -148,7 +149,7 @@ func (j job[T]) askOne(ctx context.Context, node p2p.NodeID) (out T, err error) 
 	} else {
 		out, err = j.remote(ctx, node)
 	}
-	if errors.Is(err, errNotServing) {
+	if errors.Is(err, wire.ErrNotServing) {
 		j.s.refusals.note(node, j.partition, time.Now())
 	}
 	return out, err
@@ -202,7 +203,7 @@ var errAllAway = fmt.Errorf("%w: none could be reached", store.ErrUnavailable)
 // passOver reports whether another owner may succeed after this error.
 func passOver(err error) bool {
 	return isOneOf(err,
-		errNotServing, store.ErrBehind, store.ErrUnavailable, store.ErrOverloaded, store.ErrNoSpace,
+		wire.ErrNotServing, store.ErrBehind, store.ErrUnavailable, store.ErrOverloaded, store.ErrNoSpace,
 		store.ErrEngineClosed, // nothing was applied: the owner is shutting down
 		p2p.ErrUnreachable, p2p.ErrOverloaded, p2p.ErrClosed)
 }
@@ -223,7 +224,7 @@ func outcomeOf(err error) Outcome {
 	case isOneOf(err, store.ErrNoSpace, store.ErrOverloaded, store.ErrEngineClosed, p2p.ErrOverloaded, p2p.ErrClosed),
 		errors.As(err, &remote):
 		return Refused
-	case isOneOf(err, errNotServing, store.ErrBehind, store.ErrUnavailable):
+	case isOneOf(err, wire.ErrNotServing, store.ErrBehind, store.ErrUnavailable):
 		return Inconclusive
 	default:
 		return Answered

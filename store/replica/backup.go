@@ -14,6 +14,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // maxRestore bounds the bytes of rows that are restored under one dot, unless a single
@@ -89,7 +90,7 @@ func (s *Store) pieces(rows []store.Entry, durability int) ([]restoreRequest, er
 			return nil, fmt.Errorf("replica: %v is not a valid backup row", e.Key)
 		}
 		p := s.partitionOf(e.Key.Slot)
-		encoded := e.Row.Append(appendKey(nil, e.Key))
+		encoded := e.Row.Append(wire.AppendKey(nil, e.Key))
 		at, ok := open[p]
 		if !ok || sizes[p]+len(encoded) > maxRestore {
 			at = len(out)
@@ -126,7 +127,7 @@ func (s *Store) restoreAt(ctx context.Context, request restoreRequest) (restoreR
 
 func (s *Store) handleRestore(ctx context.Context, _ p2p.NodeID, request restoreRequest) (restoreReply, error) {
 	if int(request.Partition) >= len(s.partitions) {
-		return restoreReply{}, errMalformed
+		return restoreReply{}, wire.ErrMalformed
 	}
 	return s.restoreHere(ctx, request)
 }
@@ -135,11 +136,11 @@ func (s *Store) handleRestore(ctx context.Context, _ p2p.NodeID, request restore
 func (s *Store) restoreHere(ctx context.Context, request restoreRequest) (restoreReply, error) {
 	p := request.Partition
 	if !s.placement.Load().own[p] {
-		return restoreReply{}, errNotServing
+		return restoreReply{}, wire.ErrNotServing
 	}
 	// Rows that were restored through another owner must be visible here. Otherwise they
 	// would get a second birth.
-	if err := s.meet(ctx, p, demand{Quorum: true}); err != nil {
+	if err := s.meet(ctx, p, wire.Demand{Quorum: true}); err != nil {
 		return restoreReply{}, err
 	}
 	if err := s.awaitProof(ctx, p); err != nil {
@@ -184,13 +185,13 @@ func (s *Store) reviveHere(ctx context.Context, p store.Partition, r revival, si
 func (s *Store) readBackup(request restoreRequest) (rows []store.Entry, size int, err error) {
 	seen := map[store.Key]bool{}
 	for _, b := range request.Rows {
-		k, rest, err := consumeKey(b)
+		k, rest, err := wire.ConsumeKey(b)
 		if err != nil || s.partitionOf(k.Slot) != request.Partition || seen[k] {
-			return nil, 0, errMalformed
+			return nil, 0, wire.ErrMalformed
 		}
 		row, rest, err := crdt.ConsumeRow(rest)
 		if err != nil || len(rest) > 0 || !row.Exists() {
-			return nil, 0, errMalformed
+			return nil, 0, wire.ErrMalformed
 		}
 		slices.SortFunc(row.Births, compareBirths)
 		seen[k] = true

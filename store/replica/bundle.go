@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store/replica/internal/wire"
 )
 
 // A bundle is one message with everything that a node has for a peer: the batches of all owner
@@ -41,12 +42,12 @@ func encodeBundle(queue []envelope) (bundle []byte, n int) {
 // decodeBundle returns the parts of a bundle, none of which is empty. They alias it.
 func decodeBundle(b []byte) (parts [][]byte, awaited bool, err error) {
 	if len(b) == 0 || b[0] > bundleAwaited {
-		return nil, false, errMalformed
+		return nil, false, wire.ErrMalformed
 	}
 	for awaited, b = b[0] == bundleAwaited, b[1:]; len(b) > 0; {
-		size, rest, err := consumeCount(b)
+		size, rest, err := wire.ConsumeCount(b)
 		if err != nil || size == 0 || size > len(rest) {
-			return nil, false, errMalformed
+			return nil, false, wire.ErrMalformed
 		}
 		parts, b = append(parts, rest[:size:size]), rest[size:]
 	}

@@ -2,37 +2,39 @@ package replica
 
 import (
 	"context"
+	"sync"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
 
 	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
 )
 
 // cacheBytes bounds the cache of rows.
 const cacheBytes = 32 << 20
 
-// localVersion is the version in the cache of rows that this node stores. It sees all their changes.
-const localVersion = 0
-
-// rowGroup is the rows of one family in one slot.
-type rowGroup uint32
-
-func groupOf(slot store.Slot, family store.Family) rowGroup {
-	return rowGroup(family)<<16 | rowGroup(slot)
+// openCache creates the row cache and the feeds for the caches of other nodes.
+func (s *Store) openCache() {
+	s.subscriber = subscription.NewSubscriber(subscription.Config{
+		Cluster: cacheHost{s}, Cache: must(rowcache.New(cacheBytes)), Cached: s.cfg.Cached, Invalidate: s.cfg.Invalidate,
+		Spawn: func(fn func(context.Context)) { s.spawn(func() { fn(s.ctx) }) },
+	})
+	// Only the applier starts feeds, and Close is waiting for it.
+	s.publisher = subscription.NewPublisher(cacheHost{s}, func(fn func(context.Context)) { s.done.Go(func() { fn(s.ctx) }) })
 }
-
-func (g rowGroup) slot() store.Slot     { return store.Slot(g) }
-func (g rowGroup) family() store.Family { return store.Family(g >> 16) }
-
-func groupOfKey(k store.Key) rowGroup     { return groupOf(k.Slot, k.Family) }
-func groupOfRange(r store.Range) rowGroup { return groupOf(r.Slot, r.Family) }
 
 // fromCache calls hit for each of n reads that the cache answers, and returns the indexes of the others.
 // It waits for all expired leases at once.
 func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read, hit func(int, rowcache.Answer)) (missed []int) {
 	try := func(i int, r store.Read, usable bool) {
 		if usable {
-			if a, ok := s.cache.Answer(r, s.Version(r.Slot, r.Family)); ok {
+			if a, ok := s.subscriber.Answer(r); ok {
 				hit(i, a)
 				return
 			}
@@ -46,7 +48,7 @@ func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read,
 			try(i, r, false)
 		} else if s.Current(ctx, r.Slot) {
 			try(i, r, true)
-		} else if ok, round := s.subscribed(ctx, r.Slot); round == nil {
+		} else if ok, pending := s.subscriber.Poll(ctx, r.Slot); !pending {
 			try(i, r, ok)
 		} else {
 			waiting = append(waiting, i)
@@ -58,6 +60,19 @@ func (s *Store) fromCache(ctx context.Context, n int, read func(int) store.Read,
 	return missed
 }
 
+// Subscribed implements store.Subscriptions.
+func (s *Store) Subscribed(ctx context.Context, slot store.Slot) bool {
+	return s.subscriber.Subscribed(ctx, slot)
+}
+
+// Expect implements store.Subscriptions.
+func (s *Store) Expect(ctx context.Context, slot store.Slot) { s.subscriber.Poll(ctx, slot) }
+
+// Version implements store.Subscriptions.
+func (s *Store) Version(slot store.Slot, families ...store.Family) uint64 {
+	return s.subscriber.Version(slot, families...)
+}
+
 // Prefetch implements store.Subscriptions.
 func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	if !store.RequestOf(ctx).AllowsSubscriptions() {
@@ -66,7 +81,7 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 	var reads, missed []store.Read
 	ignore := func(int, rowcache.Answer) {}
 	for _, i := range s.fromCache(ctx, len(lists), func(i int) store.Read { return lists[i][0] }, ignore) {
-		if s.sourceFor(ctx, s.partitionOf(lists[i][0].Slot)) != "" {
+		if s.subscriber.SourceFor(ctx, s.partitionOf(lists[i][0].Slot)) != "" {
 			reads = append(reads, lists[i]...)
 		}
 	}
@@ -87,15 +102,9 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 // updateCaches passes the changes of a commit on: to the cache of rows, then to the caches that are
 // made from it, and to the feeds of other nodes.
 func (s *Store) updateCaches(t *txn) {
-	position := s.commits.Add(1)
-	for _, k := range t.stale {
-		s.cache.Apply(k, func() crdt.Row {
-			row, _, _ := crdt.ConsumeRow(t.stage(k).row.Append(nil)) // a copy: t's memory is used again
-			return row
-		}, localVersion, position)
-	}
-	s.cfg.Invalidate(t.stale)
-	s.feedChanges(t)
+	rowOf := func(k store.Key) crdt.Row { return t.stage(k).row }
+	s.subscriber.Committed(t.stale, rowOf)
+	s.publisher.Append(t.stale, rowOf)
 }
 
 // afterWrite follows a write that this node has asked for. Its own next reads of the partition renew their
@@ -106,18 +115,102 @@ func (s *Store) afterWrite(ctx context.Context, p store.Partition, w store.Write
 		return
 	}
 	if r.Brief && !s.stores(p) {
-		s.partitions[p].subscription.after.Store(s.subscriber.clock.Load())
+		s.subscriber.Wrote(p)
 	}
 	if r.Durability != store.All {
 		return
 	}
-	var groups []rowGroup
+	var groups []subscription.Group
 	for _, m := range w.Mutations {
 		if s.cfg.Cached(m.Key.Family) {
-			groups = append(groups, groupOfKey(m.Key))
+			groups = append(groups, subscription.GroupOfKey(m.Key))
 		}
 	}
 	if len(groups) > 0 {
 		s.flushOwners(ctx, p, groups)
 	}
+}
+
+// flushOwners returns when the nodes that cache some row groups have the changes that the reachable
+// owners of their partition have, or no longer use their caches.
+func (s *Store) flushOwners(ctx context.Context, p store.Partition, groups []subscription.Group) {
+	ctx, cancel := context.WithTimeout(ctx, subscription.LeaseTime)
+	defer cancel()
+	var owners sync.WaitGroup
+	for _, owner := range s.placement.Load().ring.Owners(p) {
+		switch {
+		case owner == s.cfg.Self:
+			owners.Go(func() { _, _ = s.publisher.HandleFlush(ctx, owner, groups) })
+		case s.alive(owner):
+			// If it fails, its subscribers' leases run out.
+			owners.Go(func() { _ = s.call(ctx, owner, protoFlush, groups, new(struct{})) })
+		}
+	}
+	owners.Wait()
+}
+
+// untracked must follow each read that a peer has answered other than by a fill. No feed has the changes
+// of these rows, so a request that was told it may cache them must not.
+func untracked[Q any](ctx context.Context, s *Store, of func(Q) subscription.Group, qs ...Q) {
+	if store.RequestOf(ctx).AllowsSubscriptions() {
+		for _, q := range qs {
+			s.subscriber.Invalidate(of(q))
+		}
+	}
+}
+
+// cacheHost implements subscription.Cluster and subscription.Node.
+type cacheHost struct{ *Store }
+
+func (h cacheHost) Stores(p store.Partition) bool           { return h.stores(p) }
+func (h cacheHost) Serves(p store.Partition) bool           { return h.serves(p) }
+func (h cacheHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
+func (h cacheHost) Patience() time.Duration                 { return knockFactor * h.cfg.Router.HedgeAfter(OpRead) }
+
+func (h cacheHost) Choose(p store.Partition) p2p.NodeID {
+	order := h.orderFor(OpRead, p)
+	if len(order) == 0 || order[0] == h.cfg.Self || !h.linked(order[0]) {
+		return ""
+	}
+	return order[0]
+}
+
+func (h cacheHost) Healthy(node p2p.NodeID) bool {
+	return node != h.cfg.Self && h.linked(node) && !h.cfg.Router.Ejected(OpRead, node)
+}
+
+func (h cacheHost) View(fn func(subscription.Snapshot) error) error {
+	return h.engine.View(func(snapshot store.Snapshot) error { return fn(look{h.Store, snapshot}) })
+}
+
+func (h cacheHost) Await(ctx context.Context, needs []wire.PartitionDemand) error {
+	return h.meetAll(ctx, needs)
+}
+
+func (h cacheHost) Renew(ctx context.Context, node p2p.NodeID, request subscription.RenewRequest) (reply subscription.RenewReply, err error) {
+	done := h.cfg.Router.Begin(OpRead, node)
+	err = h.attempt(ctx, node, protoRenew, request, &reply)
+	done(outcomeOf(err))
+	return reply, err
+}
+
+func (h cacheHost) Fill(ctx context.Context, node p2p.NodeID, request subscription.FillRequest) (reply subscription.FillReply, err error) {
+	err = h.attempt(ctx, node, protoFill, request, &reply)
+	return reply, err
+}
+
+func (h cacheHost) Push(ctx context.Context, peer p2p.NodeID, part subscription.FeedPart) error {
+	return h.links.Send(ctx, peer, protoFeed, must(cbor.Marshal(part)))
+}
+
+func (h cacheHost) Deliver(ctx context.Context, peer p2p.NodeID, part subscription.FeedPart) error {
+	return h.call(ctx, peer, protoFeed, part, new(struct{}))
+}
+
+func (s *Store) handleFill(ctx context.Context, from p2p.NodeID, request subscription.FillRequest) (reply subscription.FillReply, err error) {
+	if len(request.ID) > store.MaxRequestID {
+		return reply, wire.ErrMalformed
+	}
+	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
+	return s.publisher.HandleFill(ctx, from, request)
 }

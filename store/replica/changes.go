@@ -10,6 +10,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // appendChanges encodes the changes of one commit: the sequence number of the first, then
@@ -20,17 +21,17 @@ func appendChanges(b []byte, changes []store.Change) []byte {
 	for _, c := range changes {
 		b = binary.BigEndian.AppendUint16(b, uint16(c.Partition))
 		b = causal.AppendDot(b, c.Dot)
-		b = packed().appendAll(b, c.Keys)
+		b = wire.Packed().AppendAll(b, c.Keys)
 	}
 	return b
 }
 
 func consumeChanges(b []byte) ([]store.Change, error) {
 	if len(b) < 8 {
-		return nil, errMalformed
+		return nil, wire.ErrMalformed
 	}
 	seq := binary.BigEndian.Uint64(b)
-	count, b, err := consumeCount(b[8:])
+	count, b, err := wire.ConsumeCount(b[8:])
 	if err != nil {
 		return nil, err
 	}
@@ -38,14 +39,14 @@ func consumeChanges(b []byte) ([]store.Change, error) {
 	for i := range count {
 		var c store.Change
 		if len(b) < 2 {
-			return nil, errMalformed
+			return nil, wire.ErrMalformed
 		}
 		c.Seq = seq + uint64(i)
 		c.Partition = store.Partition(binary.BigEndian.Uint16(b))
 		if c.Dot, b, err = causal.ConsumeDot(b[2:]); err != nil {
 			return nil, err
 		}
-		if c.Keys, b, err = packed().consumeAll(b); err != nil {
+		if c.Keys, b, err = wire.Packed().ConsumeAll(b); err != nil {
 			return nil, err
 		}
 		changes = append(changes, c)

@@ -13,6 +13,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 func eighth(s store.Slot) store.Partition { return store.Partition(s >> 13) }
@@ -73,7 +74,7 @@ func TestAPackedBatchStandsForNoMoreThanAMessageHolds(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 1000)
 	for what, b := range map[string]*batch{"keys": entries(600, long, nil), "rows": entries(600, "", []byte(long))} {
-		if _, err := decodeBatch(b.append(nil), eighth); !errors.Is(err, errMalformed) {
+		if _, err := decodeBatch(b.append(nil), eighth); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("repeated %s: %v", what, err)
 		}
 	}
@@ -101,13 +102,13 @@ func FuzzDecodeBundle(f *testing.F) {
 
 func FuzzConsumeTouched(f *testing.F) {
 	d := someDelta()
-	f.Add(appendTouched(nil, packed(), d.touched(nil)))
+	f.Add(appendTouched(nil, wire.Packed(), d.touched(nil)))
 	f.Fuzz(func(t *testing.T, logged []byte) {
-		rows, err := consumeTouched(logged, packed())
+		rows, err := consumeTouched(logged, wire.Packed())
 		if err != nil {
 			return
 		}
-		again, err := consumeTouched(appendTouched(nil, packed(), rows), packed())
+		again, err := consumeTouched(appendTouched(nil, wire.Packed(), rows), wire.Packed())
 		if err != nil || !reflect.DeepEqual(again, rows) {
 			t.Errorf("%+v came back as %+v, %v", rows, again, err)
 		}
@@ -132,16 +133,16 @@ func FuzzConsumeChanges(f *testing.F) {
 }
 
 func FuzzConsumeKey(f *testing.F) {
-	f.Add(appendKey(nil, store.Key{Slot: 1, Family: 2, Sort: "sort"}))
+	f.Add(wire.AppendKey(nil, store.Key{Slot: 1, Family: 2, Sort: "sort"}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		k, rest, err := consumeKey(b)
+		k, rest, err := wire.ConsumeKey(b)
 		if err != nil {
 			return
 		}
 		if stored, err := parseDataKey(dataKey(k)); err != nil || stored != k {
 			t.Errorf("%v is stored as %v, %v", k, stored, err)
 		}
-		if again, more, err := consumeKey(append(appendKey(nil, k), rest...)); err != nil || again != k || !bytes.Equal(more, rest) {
+		if again, more, err := wire.ConsumeKey(append(wire.AppendKey(nil, k), rest...)); err != nil || again != k || !bytes.Equal(more, rest) {
 			t.Errorf("%v came back as %v, %v", k, again, err)
 		}
 	})
@@ -155,8 +156,8 @@ func FuzzReadPage(f *testing.F) {
 	theirs.Add(d.dot)
 	page, err := cbor.Marshal(fetchReply{
 		Context: theirs.Append(nil),
-		Rows:    [][]byte{d.rows[0].Row.Append(appendKey(nil, d.rows[0].Key))},
-		Dots:    [][]byte{appendTouched(causal.AppendDot(nil, d.dot), new(keyList), d.touched(nil))},
+		Rows:    [][]byte{d.rows[0].Row.Append(wire.AppendKey(nil, d.rows[0].Key))},
+		Dots:    [][]byte{appendTouched(causal.AppendDot(nil, d.dot), new(wire.KeyList), d.touched(nil))},
 	})
 	if err != nil {
 		f.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // delta is one write as it is sent to other nodes: its changes to rows of one partition,
@@ -23,13 +24,13 @@ type delta struct {
 
 // append encodes a delta. A byte before each row says whether that is left
 // out because it is like the one before, as new rows without a value are.
-func (d *delta) append(b []byte, keys *keyList) []byte {
+func (d *delta) append(b []byte, keys *wire.KeyList) []byte {
 	b = causal.AppendDot(b, d.dot)
 	b = binary.BigEndian.AppendUint64(b, uint64(d.time))
 	b = binary.AppendUvarint(b, uint64(len(d.rows)))
 	var before []byte
 	for _, e := range d.rows {
-		b = append(keys.append(b, e.Key), rowFollows)
+		b = append(keys.Append(b, e.Key), rowFollows)
 		at := len(b)
 		if b = e.Row.Append(b); bytes.Equal(b[at:], before) {
 			b = append(b[:at-1], rowRepeats)
@@ -58,10 +59,10 @@ func (d *delta) touched(rows []touched) []touched {
 	return rows
 }
 
-func appendTouched(b []byte, keys *keyList, rows []touched) []byte {
+func appendTouched(b []byte, keys *wire.KeyList, rows []touched) []byte {
 	b = binary.AppendUvarint(b, uint64(len(rows)))
 	for _, r := range rows {
-		b = keys.append(b, r.key)
+		b = keys.Append(b, r.key)
 		b = binary.AppendUvarint(b, uint64(len(r.ended)))
 		for _, d := range r.ended {
 			b = causal.AppendDot(b, d)
@@ -70,9 +71,9 @@ func appendTouched(b []byte, keys *keyList, rows []touched) []byte {
 	return b
 }
 
-func consumeTouched(b []byte, keys *keyList) (rows []touched, err error) {
+func consumeTouched(b []byte, keys *wire.KeyList) (rows []touched, err error) {
 	err = eachTouched(b, func(key []byte, ended []causal.Dot) error {
-		k, _, err := keys.consume(key)
+		k, _, err := keys.Consume(key)
 		rows = append(rows, touched{k, ended})
 		return err
 	})
@@ -81,17 +82,17 @@ func consumeTouched(b []byte, keys *keyList) (rows []touched, err error) {
 
 // eachTouched visits the rows of a log entry, whose keys it leaves encoded.
 func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) error {
-	count, b, err := consumeCount(b)
+	count, b, err := wire.ConsumeCount(b)
 	if err != nil {
 		return err
 	}
 	for range count {
 		key := b
-		if _, _, _, b, err = cutKey(b); err != nil {
+		if _, _, _, b, err = wire.CutKey(b); err != nil {
 			return err
 		}
 		var n int
-		if n, b, err = consumeCount(b); err != nil {
+		if n, b, err = wire.ConsumeCount(b); err != nil {
 			return err
 		}
 		var ended []causal.Dot
@@ -112,7 +113,7 @@ func eachTouched(b []byte, visit func(key []byte, ended []causal.Dot) error) err
 // deltas decodes those of a batch.
 type deltas struct {
 	partitionOf func(store.Slot) store.Partition
-	keys        keyList
+	keys        wire.KeyList
 	bytes       int // of the keys and rows so far, not packed
 }
 
@@ -120,24 +121,24 @@ type deltas struct {
 // births and fields under the dot of another write, or more than a message holds unpacked.
 func (ds *deltas) consume(b []byte) (d delta, rest []byte, err error) {
 	if d.dot, b, err = causal.ConsumeDot(b); err != nil || d.dot.Replica == 0 || d.dot.Seq == 0 || len(b) < 8 {
-		return d, nil, errMalformed
+		return d, nil, wire.ErrMalformed
 	}
 	d.time, b = hlc.Timestamp(binary.BigEndian.Uint64(b)), b[8:]
-	count, b, err := consumeCount(b)
+	count, b, err := wire.ConsumeCount(b)
 	if err != nil || count == 0 {
-		return d, nil, errMalformed
+		return d, nil, wire.ErrMalformed
 	}
 	d.rows = make([]store.Entry, 0, min(count, len(b)/16))
 	var e store.Entry
 	var encoded []byte // of e.Row
 	for range count {
-		if e.Key, b, err = ds.keys.consume(b); err != nil {
+		if e.Key, b, err = ds.keys.Consume(b); err != nil {
 			return d, nil, err
 		}
 		repeats := false
-		if ds.keys.packs {
+		if ds.keys.Packs {
 			if len(b) == 0 || b[0] > rowRepeats {
-				return d, nil, errMalformed
+				return d, nil, wire.ErrMalformed
 			}
 			repeats, b = b[0] == rowRepeats, b[1:]
 		} else if encoded != nil {
@@ -145,13 +146,13 @@ func (ds *deltas) consume(b []byte) (d delta, rest []byte, err error) {
 		}
 		if !repeats || encoded == nil {
 			if e.Row, rest, err = crdt.ConsumeRow(b); err != nil || repeats || !d.made(e.Row) {
-				return d, nil, cmp.Or(err, errMalformed)
+				return d, nil, cmp.Or(err, wire.ErrMalformed)
 			}
 			encoded, b = b[:len(b)-len(rest)], rest
 		}
 		p := ds.partitionOf(e.Key.Slot)
 		if ds.bytes += len(e.Key.Sort) + len(encoded); ds.bytes > p2p.MaxMessage || len(d.rows) > 0 && p != d.partition {
-			return d, nil, errMalformed
+			return d, nil, wire.ErrMalformed
 		}
 		d.partition = p
 		d.rows = append(d.rows, e)
@@ -193,7 +194,7 @@ type batch struct {
 const plainBatch, packedBatch = 1, 2
 
 func (b *batch) append(out []byte) []byte {
-	keys := keyList{packs: true}
+	keys := wire.KeyList{Packs: true}
 	out = append(out, packedBatch, byte(len(b.coordinator)))
 	out = append(out, b.coordinator...)
 	out = binary.BigEndian.AppendUint64(out, b.number)
@@ -211,16 +212,16 @@ func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch
 		return nil, errLater
 	}
 	if len(b) < 2 || b[0] < plainBatch || len(b) < 2+int(b[1])+16 {
-		return nil, errMalformed
+		return nil, wire.ErrMalformed
 	}
-	ds := deltas{partitionOf: partitionOf, keys: keyList{packs: b[0] == packedBatch}}
+	ds := deltas{partitionOf: partitionOf, keys: wire.KeyList{Packs: b[0] == packedBatch}}
 	id, b := b[2:2+int(b[1])], b[2+int(b[1]):]
 	out := &batch{
 		coordinator: p2p.NodeID(id),
 		number:      binary.BigEndian.Uint64(b),
 		ring:        binary.BigEndian.Uint64(b[8:]),
 	}
-	count, b, err := consumeCount(b[16:])
+	count, b, err := wire.ConsumeCount(b[16:])
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +234,7 @@ func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch
 		out.deltas = append(out.deltas, d)
 	}
 	if len(b) != 0 {
-		return nil, errMalformed
+		return nil, wire.ErrMalformed
 	}
 	out.bytes = int64(ds.bytes)
 	return out, nil

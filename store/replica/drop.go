@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // dropProved drops copies that do not count (moved ones and hints) if every owner is
@@ -51,7 +52,7 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 		}
 	}
 	for owner, ps := range asked {
-		for chunk := range slices.Chunk(ps, vectorChunk) {
+		for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 			answer, err := s.exchangeVectors(s.ctx, owner, chunk)
 			if err != nil {
 				return map[store.Partition]*causal.Vector{}, err

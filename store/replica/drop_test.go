@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/store"
 	"grapevine/store/memdb"
+	"grapevine/store/replica/internal/wire"
 )
 
 // slowReader is an engine whose readers can be delayed.
@@ -65,14 +66,14 @@ func TestACopyThatIsDroppedWhileItIsReadIsNotTakenForEmpty(t *testing.T) {
 		}
 		time.Sleep(100 * time.Millisecond) // until the applier is idle
 		engine.before.Store(&drop)
-		if reply, err := s.handleFetch(ctx, "node-b", fetchRequest{Missing: dot.Append(nil)}); !errors.Is(err, errNotServing) {
+		if reply, err := s.handleFetch(ctx, "node-b", fetchRequest{Missing: dot.Append(nil)}); !errors.Is(err, wire.ErrNotServing) {
 			t.Errorf("a page: %+v, %v", reply, err)
 		}
 		if _, err := s.Write(ctx, putOf(hinted)); err != nil {
 			t.Fatal(err)
 		}
 		engine.before.Store(&drop)
-		if reply, err := s.handleSnapshot(ctx, "node-b", snapshotRequest{}); !errors.Is(err, errNotServing) {
+		if reply, err := s.handleSnapshot(ctx, "node-b", snapshotRequest{}); !errors.Is(err, wire.ErrNotServing) {
 			t.Errorf("a page of a snapshot: %+v, %v", reply, err)
 		}
 	})

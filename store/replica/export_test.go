@@ -1,14 +1,19 @@
 package replica
 
-import "time"
+import (
+	"time"
 
-// AbortFeeds ends the feeds to all peers, as if too many changes had gathered.
-func (s *Store) AbortFeeds() {
-	s.feeds.mu.Lock()
-	defer s.feeds.mu.Unlock()
-	for _, f := range s.feeds.to {
-		f.abort()
-	}
+	"grapevine/crdt"
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+// OverflowFeeds ends the feeds that track a key, with a change that is too large for them.
+func (s *Store) OverflowFeeds(k store.Key) {
+	s.publisher.Append([]store.Key{k}, func(store.Key) crdt.Row {
+		return crdt.Row{}.Put(causal.Dot{Replica: 1, Seq: 1}, 1, make([]byte, p2p.MaxMessage))
+	})
 }
 
 // Paused makes the store believe that its process has just resumed after a pause. Virtual time cannot

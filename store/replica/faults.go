@@ -2,6 +2,7 @@ package replica
 
 // fault names a deliberate fault in the protocol. A build with the tag `mutation` has
 // the fault named by GRAPEVINE_MUTATION, to prove that the simulation detects each.
+// internal/subscription has more.
 type fault string
 
 const (
@@ -15,7 +16,5 @@ const (
 	serveBeforeCaughtUp fault = "serve-before-caught-up" // a copy that lacks writes answers reads
 	trustOldDisk        fault = "trust-old-disk"         // a restored disk keeps its old replica id
 	passChange          fault = "pass-change"            // who follows the changes is not told of the first in a look
-	skipFeed            fault = "skip-feed"              // an owner does not push the removal of a row to the nodes that cache it
 	skipRelay           fault = "skip-relay"             // owners that believe each other dead do not look for a relay
-	cacheIgnoresSession fault = "cache-ignores-session"  // a cache answers before it has the writes of the session
 )

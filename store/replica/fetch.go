@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // maxPage bounds one page of catch-up, in bytes of the receiver's engine, where the entry
@@ -68,7 +69,7 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 		}
 		if last.rest > 0 {
 			if !p.isStill(trusts) {
-				return errNotServing // the rows of the earlier pages may have been dropped
+				return wire.ErrNotServing // the rows of the earlier pages may have been dropped
 			}
 			missing, skip = causal.NewVector(), len(last.touched)-last.rest
 			missing.Add(last.dot)
@@ -139,7 +140,7 @@ func (s *Store) fetchPage(ctx context.Context, peer p2p.NodeID, p store.Partitio
 		}
 		split := d.skip != 0 || d.rest != 0
 		if !missing.Contains(d.dot) || split && (d.rest < 0 || d.rest >= len(d.touched)-d.skip) {
-			return nil, errMalformed // otherwise the fetch might never end
+			return nil, wire.ErrMalformed // otherwise the fetch might never end
 		}
 	}
 	return pg, nil
@@ -158,15 +159,15 @@ func readPage(p store.Partition, reply fetchReply, partitionOf func(store.Slot) 
 	for _, b := range reply.Dots {
 		dot, rest, err := causal.ConsumeDot(b)
 		if err != nil || !pg.theirs.Contains(dot) {
-			return nil, errMalformed
+			return nil, wire.ErrMalformed
 		}
-		rows, err := consumeTouched(rest, new(keyList))
+		rows, err := consumeTouched(rest, new(wire.KeyList))
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range rows {
 			if partitionOf(r.key.Slot) != p {
-				return nil, errMalformed
+				return nil, wire.ErrMalformed
 			}
 		}
 		pg.dots = append(pg.dots, pageDot{dot: dot, touched: rows})
@@ -182,7 +183,7 @@ func readRows(p store.Partition, encoded [][]byte, partitionOf func(store.Slot) 
 	var size int64
 	for _, b := range encoded {
 		size += int64(len(b))
-		k, rest, err := consumeKey(b)
+		k, rest, err := wire.ConsumeKey(b)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -191,7 +192,7 @@ func readRows(p store.Partition, encoded [][]byte, partitionOf func(store.Slot) 
 			return nil, 0, err
 		}
 		if partitionOf(k.Slot) != p {
-			return nil, 0, errMalformed
+			return nil, 0, wire.ErrMalformed
 		}
 		rows = append(rows, store.Entry{Key: k, Row: row})
 	}
@@ -203,7 +204,7 @@ func readRows(p store.Partition, encoded [][]byte, partitionOf func(store.Slot) 
 // in the rows would look removed.
 func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchRequest) (fetchReply, error) {
 	if int(request.Partition) >= len(s.partitions) || request.Skip < 0 {
-		return fetchReply{}, errMalformed
+		return fetchReply{}, wire.ErrMalformed
 	}
 	wanted, _, err := causal.ConsumeVector(request.Missing)
 	if err != nil {
@@ -230,7 +231,7 @@ func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchReques
 		return nil
 	})
 	if err == nil && !p.isStill(trusts) {
-		err = errNotServing
+		err = wire.ErrNotServing
 	}
 	return b.reply, err
 }
@@ -268,7 +269,7 @@ func (b *pageBuilder) addRange(snapshot store.Snapshot, replica causal.Replica, 
 }
 
 func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []byte) error {
-	rows, err := consumeTouched(logged, packed())
+	rows, err := consumeTouched(logged, wire.Packed())
 	if err != nil {
 		return err
 	}
@@ -285,13 +286,13 @@ func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []b
 		if err != nil {
 			return err
 		}
-		encoded := row.Append(appendKey(nil, r.key))
+		encoded := row.Append(wire.AppendKey(nil, r.key))
 		b.sent[r.key] = true
 		b.reply.Rows = append(b.reply.Rows, encoded)
 		b.bytes += len(encoded) + rowOverhead
 		size += len(encoded)
 	}
-	entry := appendTouched(causal.AppendDot(nil, dot), new(keyList), rows)
+	entry := appendTouched(causal.AppendDot(nil, dot), new(wire.KeyList), rows)
 	b.bytes += 2*len(entry) + dotOverhead // in the log of dots and in the change log
 	b.reply.Dots = append(b.reply.Dots, entry)
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -28,11 +29,11 @@ func (s *Store) anyOwner(p store.Partition) bool {
 //
 // A hint holder cannot wait for the session's writes on other nodes, so it refuses a write
 // that depends on them.
-func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, size int, d demand, durability int) (store.Receipt, error) {
+func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int) (store.Receipt, error) {
 	if s.hintBytes()+int64(size) > maxHints {
 		return store.Receipt{}, store.ErrUnavailable
 	}
-	needs, err := d.needs()
+	needs, err := d.Vector()
 	if err != nil {
 		return store.Receipt{}, err
 	}

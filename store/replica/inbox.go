@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"grapevine/p2p"
+	"grapevine/store/replica/internal/wire"
 )
 
 // Wire is the highest version of any protocol between nodes. A protocol name that does not
@@ -144,7 +145,7 @@ func (s *Store) flushAcks() {
 // the batches. One without numbers is from requestFlush.
 func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	if len(message)%8 != 1 || message[0] > ackLagging {
-		return nil, s.malformed(from, errMalformed)
+		return nil, s.malformed(from, wire.ErrMalformed)
 	}
 	now, lags := time.Now(), message[0] == ackLagging
 	s.couriers.heard(from, now)

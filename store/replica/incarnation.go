@@ -13,6 +13,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -283,13 +284,13 @@ func (s *Store) vouches(r causal.Replica, peer p2p.NodeID) bool {
 }
 
 // awaitProof delays a write while a reachable member has not answered. If another owner
-// is reachable, it returns errNotServing, so that this one coordinates the write. It does
+// is reachable, it returns wire.ErrNotServing, so that this one coordinates the write. It does
 // not wait for unreachable members.
 func (s *Store) awaitProof(ctx context.Context, p store.Partition) error {
 	deadline := time.Now().Add(proofWait)
 	for !s.identity.now().proven && s.awaitingProof.Load() && time.Now().Before(deadline) {
 		if slices.ContainsFunc(s.placement.Load().sets[p].owners, s.alive) {
-			return errNotServing
+			return wire.ErrNotServing
 		}
 		if !sleep(ctx, 10*time.Millisecond) {
 			return ctx.Err()

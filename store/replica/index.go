@@ -11,13 +11,14 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // share is the part of a scan over all partitions that one node answers.
 type share struct {
 	node    p2p.NodeID
 	wanted  []bool // by partition
-	needs   []partitionDemand
+	needs   []wire.PartitionDemand
 	entries []store.Entry
 	err     error
 }
@@ -112,8 +113,8 @@ func (s *Store) cover(ctx context.Context, place *placement, missing []bool, fai
 			shares = append(shares, sh)
 		}
 		sh.wanted[p] = true
-		if d := demandOf(ctx, p); len(d.Needs) > 0 {
-			sh.needs = append(sh.needs, partitionDemand{Partition: p, Demand: d})
+		if d := wire.DemandOf(ctx, p); len(d.Needs) > 0 {
+			sh.needs = append(sh.needs, wire.PartitionDemand{Partition: p, Demand: d})
 		}
 	}
 	return shares
@@ -194,7 +195,7 @@ func (s *Store) ScanIndexHere(r store.IndexRange, partitions []store.Partition) 
 		wanted[p] = true
 	}
 	entries, err := s.scanIndexLocal(r, wanted)
-	if errors.Is(err, errNotServing) {
+	if errors.Is(err, wire.ErrNotServing) {
 		return nil, fmt.Errorf("replica: %w: this node does not serve all of the partitions", store.ErrUnavailable)
 	}
 	return entries, err

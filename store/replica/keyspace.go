@@ -2,10 +2,10 @@ package replica
 
 import (
 	"encoding/binary"
-	"errors"
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // The engine's key space. Each kind of key begins with its own byte.
@@ -32,8 +32,6 @@ const (
 // does not maintain spacePublic removes the mark when it starts.
 const publicIndexed = 255
 
-var errMalformed = errors.New("replica: malformed message")
-
 func dataKey(k store.Key) []byte {
 	b := make([]byte, 0, 4+len(k.Sort))
 	return append(dataPrefix(b, k.Slot, k.Family), k.Sort...)
@@ -47,7 +45,7 @@ func dataPrefix(b []byte, slot store.Slot, family store.Family) []byte {
 // parseDataKey is the inverse of dataKey.
 func parseDataKey(b []byte) (store.Key, error) {
 	if len(b) < 4 || b[0] != spaceData {
-		return store.Key{}, errMalformed
+		return store.Key{}, wire.ErrMalformed
 	}
 	return store.Key{
 		Slot:   store.Slot(binary.BigEndian.Uint16(b[1:])),
@@ -78,7 +76,7 @@ func appendDotKey(b []byte, p store.Partition, d causal.Dot) []byte {
 
 func parseDotKey(b []byte) (store.Partition, causal.Dot, error) {
 	if len(b) != 19 || b[0] != spaceDots {
-		return 0, causal.Dot{}, errMalformed
+		return 0, causal.Dot{}, wire.ErrMalformed
 	}
 	return store.Partition(binary.BigEndian.Uint16(b[1:])), causal.Dot{
 		Replica: causal.Replica(binary.BigEndian.Uint64(b[3:])),
@@ -91,14 +89,3 @@ func changeKey(last uint64) []byte {
 }
 
 func metaKey(name string) []byte { return append([]byte{spaceMeta}, name...) }
-
-// consumeCount reads a number of elements, each at least one byte long. Callers let their
-// slices grow element by element instead of allocating for the number, which a malicious
-// sender could choose at will.
-func consumeCount(b []byte) (int, []byte, error) {
-	count, n := binary.Uvarint(b)
-	if n <= 0 || count > uint64(len(b)) {
-		return 0, nil, errMalformed
-	}
-	return int(count), b[n:], nil
-}

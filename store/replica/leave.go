@@ -7,6 +7,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -131,7 +132,7 @@ func (s *Store) succeeded(v *ring.View) bool {
 
 // areReady asks a peer whether it stores partitions and has caught up with them.
 func (s *Store) areReady(peer p2p.NodeID, ps []store.Partition) bool {
-	for chunk := range slices.Chunk(ps, vectorChunk) {
+	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 		answer, err := s.exchangeVectors(s.ctx, peer, chunk)
 		if err != nil || slices.ContainsFunc(chunk, func(p store.Partition) bool { return !answer.ready(p) }) {
 			return false
@@ -186,7 +187,7 @@ func (s *Store) handedOver() bool {
 
 // covers asks a peer whether it has everything that this node has of some partitions.
 func (s *Store) covers(peer p2p.NodeID, ps []store.Partition) bool {
-	for chunk := range slices.Chunk(ps, vectorChunk) {
+	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 		answer, err := s.exchangeVectors(s.ctx, peer, chunk)
 		if err != nil {
 			return false

@@ -30,6 +30,7 @@ func (s *Store) loadPartitions(pl *placement) error {
 		return err
 	}
 	s.partitions = partitions
+	s.subscriber.SetPartitions(len(partitions))
 	return s.loadLastChange()
 }
 

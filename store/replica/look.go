@@ -9,6 +9,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // Copy implements store.Copies.
@@ -71,7 +72,7 @@ func (s *Store) CatchUp(ctx context.Context, ps []store.Partition) {
 }
 
 func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Partition) {
-	for chunk := range slices.Chunk(ps, vectorChunk) {
+	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 		answer, err := s.exchangeVectors(ctx, peer, chunk)
 		if err != nil {
 			return // what it has comes later
@@ -98,6 +99,9 @@ func (l look) Get(k store.Key) (crdt.Row, error) {
 
 // Scan implements store.Look.
 func (l look) Scan(r store.Range) ([]store.Entry, error) { return scanRange(l.snapshot, r) }
+
+// Count implements subscription.Snapshot.
+func (l look) Count(r store.Range) (int, error) { return countRange(l.snapshot, r) }
 
 // maxSkipped is how many rows of a family that is not wanted are passed before the scan begins
 // again behind them, which costs as much.

@@ -2,39 +2,21 @@ package replica
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // lookup asks a peer for rows, or numbers of rows, of any partitions. It answers all or nothing.
 type lookup struct {
-	ID      string            `cbor:"1,keyasint,omitempty"`
-	Needs   []partitionDemand `cbor:"2,keyasint,omitempty"`
-	Keys    []byte            `cbor:"3,keyasint,omitempty"` // a packed keyList
-	Counted []span            `cbor:"4,keyasint,omitempty"`
-}
-
-// span is a store.Range without the names of its fields.
-type span struct {
-	_             struct{} `cbor:",toarray"`
-	Slot          store.Slot
-	Family        store.Family
-	Prefix, After string
-	Reverse       bool
-	Limit         int
-}
-
-func spanOf(r store.Range) span {
-	return span{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
-}
-
-func (r span) asRange() store.Range {
-	return store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+	ID      string                 `cbor:"1,keyasint,omitempty"`
+	Needs   []wire.PartitionDemand `cbor:"2,keyasint,omitempty"`
+	Keys    []byte                 `cbor:"3,keyasint,omitempty"` // a packed wire.KeyList
+	Counted []wire.Span            `cbor:"4,keyasint,omitempty"`
 }
 
 // found answers a lookup.
@@ -43,17 +25,11 @@ type found struct {
 	Counts []int  `cbor:"2,keyasint,omitempty"`
 }
 
-// errTooMuch refuses a lookup whose partitions have to be read one by one.
-var errTooMuch = fmt.Errorf("%w: too much for one message", store.ErrUnavailable)
-
-// maxFound bounds the bytes of the rows in an answer.
-const maxFound = p2p.MaxMessage - 64
-
 func (s *Store) getThere(ctx context.Context, node p2p.NodeID, request lookup, ks []store.Key) ([]crdt.Row, error) {
-	if len(ks) > maxRead {
-		return nil, errTooMuch
+	if len(ks) > wire.MaxRead {
+		return nil, wire.ErrTooMuch
 	}
-	request.Keys = packed().appendAll(make([]byte, 0, 32*len(ks)), ks)
+	request.Keys = wire.Packed().AppendAll(make([]byte, 0, 32*len(ks)), ks)
 	var reply found
 	err := s.attempt(ctx, node, protoLookup, request, &reply)
 	rows := make([]crdt.Row, len(ks))
@@ -64,17 +40,17 @@ func (s *Store) getThere(ctx context.Context, node p2p.NodeID, request lookup, k
 }
 
 func (s *Store) countThere(ctx context.Context, node p2p.NodeID, request lookup, rs []store.Range) ([]int, error) {
-	if len(rs) > maxRead {
-		return nil, errTooMuch
+	if len(rs) > wire.MaxRead {
+		return nil, wire.ErrTooMuch
 	}
-	request.Counted = make([]span, len(rs))
+	request.Counted = make([]wire.Span, len(rs))
 	for i, r := range rs {
-		request.Counted[i] = spanOf(r)
+		request.Counted[i] = wire.SpanOf(r)
 	}
 	var reply found
 	err := s.attempt(ctx, node, protoLookup, request, &reply)
 	if err == nil && len(reply.Counts) != len(rs) {
-		return nil, errMalformed
+		return nil, wire.ErrMalformed
 	}
 	return reply.Counts, err
 }
@@ -90,7 +66,7 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 			!slices.ContainsFunc(rs, func(r store.Range) bool { return !s.serves(s.partitionOf(r.Slot)) })
 	}
 	if !served() {
-		return found{}, errNotServing
+		return found{}, wire.ErrNotServing
 	}
 	if err := s.meetAll(ctx, request.Needs); err != nil {
 		return found{}, err
@@ -101,7 +77,7 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 		reply.Rows, err = s.encodedRows(ks)
 	}
 	if err == nil && !served() { // as in readHere
-		err = errNotServing
+		err = wire.ErrNotServing
 	}
 	return reply, err
 }
@@ -109,17 +85,17 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 // queries decodes and checks what a lookup asks for.
 func (l lookup) queries() (ks []store.Key, rs []store.Range, err error) {
 	if len(l.Keys) > 0 {
-		ks, _, err = packed().consumeAll(l.Keys)
+		ks, _, err = wire.Packed().ConsumeAll(l.Keys)
 	}
-	if err != nil || len(ks)+len(l.Counted) > maxRead || len(l.ID) > store.MaxRequestID {
-		return nil, nil, errMalformed
+	if err != nil || len(ks)+len(l.Counted) > wire.MaxRead || len(l.ID) > store.MaxRequestID {
+		return nil, nil, wire.ErrMalformed
 	}
 	rs = make([]store.Range, len(l.Counted))
 	for i, r := range l.Counted {
 		if r.Limit < 1 {
-			return nil, nil, errMalformed
+			return nil, nil, wire.ErrMalformed
 		}
-		rs[i] = r.asRange()
+		rs[i] = r.Range()
 	}
 	return ks, rs, nil
 }
@@ -133,8 +109,8 @@ func (s *Store) encodedRows(ks []store.Key) (rows []byte, err error) {
 			switch {
 			case err != nil:
 				return err
-			case len(rows)+len(row) > maxFound:
-				return errTooMuch
+			case len(rows)+len(row) > wire.MaxFound:
+				return wire.ErrTooMuch
 			case stored:
 				rows = append(rows, row...)
 			default:

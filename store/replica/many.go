@@ -9,6 +9,8 @@ import (
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/rowcache"
 )
 
@@ -73,7 +75,10 @@ func (s *Store) scans() many[store.Range, []store.Entry] {
 	}
 }
 
-func (m many[Q, A]) group(q Q) rowGroup { return groupOfRange(m.asRead(q).Range) }
+func (m many[Q, A]) slot(q Q) store.Slot { return m.asRead(q).Slot }
+func (m many[Q, A]) group(q Q) subscription.Group {
+	return subscription.GroupOfRange(m.asRead(q).Range)
+}
 
 // bundle is queries that are read together: those that a node is asked or, if node is "", those
 // of one partition.
@@ -90,7 +95,7 @@ const gatherers = 16
 // one is run for a single query.
 func (m many[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	if qs := []Q{q}; !m.caches(ctx, qs) {
-		as, err := m.at(m.s, ctx, m.s.partitionOf(m.group(q).slot()), qs)
+		as, err := m.at(m.s, ctx, m.s.partitionOf(m.slot(q)), qs)
 		return as, noteGap(ctx, err)
 	}
 	return m.run(ctx, []Q{q})
@@ -98,7 +103,7 @@ func (m many[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 
 // caches reports whether the cache of rows is used for any of the queries.
 func (m many[Q, A]) caches(ctx context.Context, qs []Q) bool {
-	return store.RequestOf(ctx).AllowsSubscriptions() && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.group(q).family()) })
+	return store.RequestOf(ctx).AllowsSubscriptions() && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
 }
 
 // run answers a batch from the cache, and reads the rest.
@@ -143,12 +148,14 @@ func noteGap(ctx context.Context, err error) error {
 
 // here reads from this node's rows, and reports whether these were current before and after.
 func (m many[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
-	stale := func(q Q) bool { return !m.s.Current(ctx, m.group(q).slot()) }
+	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
 	if slices.ContainsFunc(qs, stale) {
 		return nil, false, nil
 	}
 	if m.caches(ctx, qs) {
-		as, err = m.fill(qs, m.s.fillLocal)
+		as, err = m.fill(qs, func(reads []store.Read) ([]rowcache.Result, error) {
+			return m.s.subscriber.FillLocal(cacheHost{m.s}, reads)
+		})
 	} else {
 		as, err = m.local(m.s, qs)
 	}
@@ -197,11 +204,11 @@ func (m many[Q, A]) bundles(ctx context.Context, qs []Q, failed []p2p.NodeID) (a
 	reader := m.s.readers(ctx, m.op, failed)
 	byPartition := map[store.Partition]*bundle[Q]{}
 	for i, q := range qs {
-		p := m.s.partitionOf(m.group(q).slot())
+		p := m.s.partitionOf(m.slot(q))
 		b := byPartition[p]
 		if b == nil {
-			node := reader(m.group(q).slot())
-			if m.there == nil && node != m.s.cfg.Self && node != m.s.sourceFor(ctx, p) {
+			node := reader(m.slot(q))
+			if m.there == nil && node != m.s.cfg.Self && node != m.s.subscriber.SourceFor(ctx, p) {
 				node = ""
 			}
 			at := slices.IndexFunc(all, func(b *bundle[Q]) bool { return node != "" && b.node == node })
@@ -232,7 +239,7 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 		switch {
 		case !s.serves(p):
 			fit := func(node p2p.NodeID) bool { return !s.refusals.recent(node, p, now) }
-			if source := s.sourceFor(ctx, p); slices.Contains(order, source) && fit(source) {
+			if source := s.subscriber.SourceFor(ctx, p); slices.Contains(order, source) && fit(source) {
 				return source
 			}
 			return place.firstOwner(p, order, fit)
@@ -271,16 +278,18 @@ func (m many[Q, A]) ask(ctx context.Context, b *bundle[Q]) (as []A, err error) {
 	defer func() { done(outcomeOf(err)) }()
 	request := lookup{ID: store.RequestOf(ctx).Name()}
 	for _, p := range b.partitions {
-		if d := demandOf(ctx, p); !d.none() {
-			request.Needs = append(request.Needs, partitionDemand{Partition: p, Demand: d})
+		if d := wire.DemandOf(ctx, p); !d.None() {
+			request.Needs = append(request.Needs, wire.PartitionDemand{Partition: p, Demand: d})
 		}
 	}
-	if from := m.s.subscriber.source(b.node); m.there == nil || from != nil && from.feed.Load() != 0 && m.caches(ctx, b.queries) {
-		as, err = m.fill(b.queries, func(reads []store.Read) ([]rowcache.Result, error) { return m.s.fillFrom(ctx, from, request, reads) })
+	if m.there == nil || m.s.subscriber.Follows(b.node) && m.caches(ctx, b.queries) {
+		as, err = m.fill(b.queries, func(reads []store.Read) ([]rowcache.Result, error) {
+			return m.s.subscriber.FillFrom(ctx, b.node, request.Needs, reads)
+		})
 	} else if as, err = m.there(m.s, ctx, b.node, request, b.queries); err == nil {
 		untracked(ctx, m.s, m.group, b.queries...)
 	}
-	if errors.Is(err, errNotServing) {
+	if errors.Is(err, wire.ErrNotServing) {
 		for _, p := range b.partitions {
 			m.s.refusals.note(b.node, p, time.Now())
 		}

@@ -7,6 +7,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // News returns the first rows of a range, within its limit, that were created by a write
@@ -16,7 +17,7 @@ import (
 // limit. The rows have their births, but no values or fields, so that they fit into one message.
 func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (news []store.Entry, now *causal.Vector, err error) {
 	p := s.partitionOf(r.Slot)
-	d := demandOf(ctx, p)
+	d := wire.DemandOf(ctx, p)
 	type unseen struct {
 		rows []store.Entry
 		now  *causal.Vector
@@ -61,7 +62,7 @@ func (s *Store) newsLocal(p store.Partition, r store.Range, seen *causal.Vector)
 	return news, now, err
 }
 
-func (s *Store) newsRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
+func (s *Store) newsRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
 	var reply readReply
 	request := readRequest{Partition: p, Demand: d, Range: &r, Seen: seen.Append(nil)}
 	if err := s.ask(ctx, node, request, &reply); err != nil {
@@ -79,7 +80,7 @@ func (s *Store) newsRemote(ctx context.Context, node p2p.NodeID, p store.Partiti
 func (s *Store) handleNews(r store.Range, request readRequest) (readReply, error) {
 	seen, _, err := causal.ConsumeVector(request.Seen)
 	if err != nil {
-		return readReply{}, errMalformed
+		return readReply{}, wire.ErrMalformed
 	}
 	news, now, err := s.newsLocal(request.Partition, r, seen)
 	if err != nil {

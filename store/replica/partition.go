@@ -49,8 +49,6 @@ type partition struct {
 
 	// fetching is held while fetching from a peer, so that nothing is transferred twice.
 	fetching sync.Mutex
-
-	subscription subscription
 }
 
 // tally counts what is stored of a partition.

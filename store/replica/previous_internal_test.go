@@ -8,6 +8,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/store"
 	"grapevine/store/memdb"
+	"grapevine/store/replica/internal/wire"
 )
 
 // appendPlain encodes a batch as the previous release does for gossip, pushes and hints.
@@ -19,7 +20,7 @@ func (b *batch) appendPlain(out []byte) []byte {
 		out = binary.BigEndian.AppendUint64(causal.AppendDot(out, d.dot), uint64(d.time))
 		out = binary.AppendUvarint(out, uint64(len(d.rows)))
 		for _, e := range d.rows {
-			out = e.Row.Append(appendKey(out, e.Key))
+			out = e.Row.Append(wire.AppendKey(out, e.Key))
 		}
 	}
 	return out

@@ -12,6 +12,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // consult fetches everything that a majority of the owners, including this node, has
@@ -116,7 +117,7 @@ func (is *inquiries) take(peer p2p.NodeID) (qs []inquiry) {
 	is.mu.Lock()
 	defer is.mu.Unlock()
 	waiting := is.waiting[peer]
-	n := min(len(waiting), vectorChunk)
+	n := min(len(waiting), wire.MaxVectors)
 	if is.waiting[peer] = waiting[n:]; n == 0 {
 		delete(is.waiting, peer)
 	}
@@ -131,7 +132,7 @@ const inquiryWait = 5 * time.Millisecond
 func (s *Store) runInquiries(peer p2p.NodeID) {
 	for qs := s.inquiries.take(peer); len(qs) > 0; qs = s.inquiries.take(peer) {
 		patience := inquiryWait
-		if len(qs) == vectorChunk {
+		if len(qs) == wire.MaxVectors {
 			patience = 0 // more may wait already
 		}
 		relief := time.AfterFunc(patience, func() { s.spawn(func() { s.runInquiries(peer) }) })
@@ -156,7 +157,7 @@ func (s *Store) exchangeFor(peer p2p.NodeID, qs []inquiry) {
 	answer, err := s.exchangeVectors(ctx, peer, ps)
 	for _, q := range qs {
 		if err != nil || !answer.ready(q.partition) {
-			q.reports <- report{err: cmp.Or(err, errNotServing)}
+			q.reports <- report{err: cmp.Or(err, wire.ErrNotServing)}
 			continue
 		}
 		q.reports <- report{peer: peer, has: answer.vectors[slices.Index(ps, q.partition)]}

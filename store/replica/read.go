@@ -11,50 +11,12 @@ import (
 	"grapevine/crdt"
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // seeWait bounds how long an owner waits for a session's write to arrive before the
 // request goes to another owner.
 const seeWait = 250 * time.Millisecond
-
-// demand is what a request requires of the owner that serves it.
-type demand struct {
-	Needs  []byte `cbor:"1,keyasint,omitempty"` // vector of the writes that the session must see
-	Quorum bool   `cbor:"2,keyasint,omitempty"`
-	// Everyone extends Quorum to all reachable owners.
-	Everyone bool `cbor:"3,keyasint,omitempty"`
-}
-
-func demandOf(ctx context.Context, p store.Partition) demand {
-	r := store.RequestOf(ctx)
-	if r == nil {
-		return demand{}
-	}
-	d := demand{Quorum: r.Consistency != store.One, Everyone: r.Consistency == store.Everyone}
-	if needs := r.Needs(p); len(needs) > 0 {
-		d.Needs = vectorOf(needs).Append(nil)
-	}
-	return d
-}
-
-func (d demand) none() bool { return len(d.Needs) == 0 && !d.Quorum }
-
-// needs returns the vector of the writes that the session must see.
-func (d demand) needs() (*causal.Vector, error) {
-	if len(d.Needs) == 0 {
-		return causal.NewVector(), nil
-	}
-	needs, _, err := causal.ConsumeVector(d.Needs)
-	return needs, err
-}
-
-func vectorOf(needs []store.Need) *causal.Vector {
-	v := causal.NewVector()
-	for _, n := range needs {
-		v.AddRange(n.Replica, n.Range)
-	}
-	return v
-}
 
 // serves reports whether this node may answer reads of a partition.
 func (s *Store) serves(p store.Partition) bool {
@@ -64,14 +26,14 @@ func (s *Store) serves(p store.Partition) bool {
 }
 
 // meet waits until this node can answer a read as demanded, or returns why it cannot.
-func (s *Store) meet(ctx context.Context, p store.Partition, d demand) error {
+func (s *Store) meet(ctx context.Context, p store.Partition, d wire.Demand) error {
 	if !s.serves(p) {
-		return errNotServing
+		return wire.ErrNotServing
 	}
-	if d.none() {
+	if d.None() {
 		return nil
 	}
-	needs, err := d.needs()
+	needs, err := d.Vector()
 	if err != nil {
 		return err
 	}
@@ -86,7 +48,7 @@ func (s *Store) meet(ctx context.Context, p store.Partition, d demand) error {
 
 // readHere answers a read as demanded from this node's rows. It checks again after the
 // read, since the ring may have changed and the copy been dropped while it waited.
-func (s *Store) readHere(ctx context.Context, p store.Partition, d demand, read func() error) error {
+func (s *Store) readHere(ctx context.Context, p store.Partition, d wire.Demand, read func() error) error {
 	if err := s.meet(ctx, p, d); err != nil {
 		return err
 	}
@@ -94,7 +56,7 @@ func (s *Store) readHere(ctx context.Context, p store.Partition, d demand, read 
 		return err
 	}
 	if !s.serves(p) {
-		return errNotServing
+		return wire.ErrNotServing
 	}
 	return nil
 }
@@ -115,7 +77,7 @@ func (s *Store) Current(ctx context.Context, slot store.Slot) bool {
 		return false
 	}
 	needs := r.Needs(p)
-	return len(needs) == 0 || s.sees(p, vectorOf(needs))
+	return len(needs) == 0 || s.sees(p, wire.VectorOf(needs))
 }
 
 // sees reports whether the writes that a session needs are applied here. The ranges in
@@ -266,7 +228,7 @@ func withoutValues(row crdt.Row) crdt.Row {
 func (s *Store) scanIndexLocal(r store.IndexRange, wanted []bool) ([]store.Entry, error) {
 	out, err := s.scanIndexHeld(r, func(slot store.Slot) bool { return wanted[s.partitionOf(slot)] })
 	if err == nil && !s.servesAll(wanted) {
-		err = errNotServing // as in readHere
+		err = wire.ErrNotServing // as in readHere
 	}
 	return out, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // record is the durable state of a partition besides its rows and its log of dots. It is
@@ -106,7 +107,7 @@ func recordKey(p store.Partition) []byte {
 
 func parseRecordKey(b []byte) (store.Partition, error) {
 	if len(b) != 3 || b[0] != spaceRecords {
-		return 0, errMalformed
+		return 0, wire.ErrMalformed
 	}
 	return store.Partition(binary.BigEndian.Uint16(b[1:])), nil
 }

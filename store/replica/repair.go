@@ -6,6 +6,7 @@ import (
 
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // Rows may be ahead of the vector: a page has the present state of a row, including the
@@ -35,10 +36,10 @@ var errUnsettled = errors.New("replica: the partition has writes in progress")
 // handleCompare compares the rows. If they differ, this node starts a repair too.
 func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRequest) (compareReply, error) {
 	if int(request.Partition) >= len(s.partitions) {
-		return compareReply{}, errMalformed
+		return compareReply{}, wire.ErrMalformed
 	}
 	if !s.stores(request.Partition) {
-		return compareReply{}, errNotServing
+		return compareReply{}, wire.ErrNotServing
 	}
 	vector, rows, err := s.fingerprint(request.Partition)
 	if errors.Is(err, errUnsettled) || err == nil && vector != request.Vector {

@@ -6,6 +6,7 @@ import (
 	"grapevine/crdt"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // Get implements store.Rows.
@@ -40,9 +41,9 @@ func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([
 			return rows, nil
 		}
 	}
-	d := demandOf(ctx, p)
+	d := wire.DemandOf(ctx, p)
 	return job[[]crdt.Row]{
-		s: s, op: OpRead, partition: p, preferLocal: d.none(),
+		s: s, op: OpRead, partition: p, preferLocal: d.None(),
 		local: func(ctx context.Context) (rows []crdt.Row, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				rows, err = s.getLocal(ks)
@@ -72,9 +73,9 @@ func (s *Store) scanAt(ctx context.Context, p store.Partition, r store.Range) ([
 			return out, nil
 		}
 	}
-	d := demandOf(ctx, p)
+	d := wire.DemandOf(ctx, p)
 	return job[[]store.Entry]{
-		s: s, op: OpScan, partition: p, preferLocal: d.none(),
+		s: s, op: OpScan, partition: p, preferLocal: d.None(),
 		local: func(ctx context.Context) (out []store.Entry, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				out, err = s.scanLocal(r)
@@ -99,9 +100,9 @@ func (s *Store) Count(ctx context.Context, r store.Range) (int, error) {
 
 // countAt counts ranges of one partition at its best owner.
 func (s *Store) countAt(ctx context.Context, p store.Partition, rs []store.Range) ([]int, error) {
-	d := demandOf(ctx, p)
+	d := wire.DemandOf(ctx, p)
 	return job[[]int]{
-		s: s, op: OpScan, partition: p, preferLocal: d.none(),
+		s: s, op: OpScan, partition: p, preferLocal: d.None(),
 		local: func(ctx context.Context) (counts []int, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
 				counts, err = s.countLocal(rs)

@@ -13,27 +13,24 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/replica/internal/wire"
 )
 
 // readRequest is a read on behalf of another node. At most one of Keys, Range, Index and
 // Counted is set. Key 8 must not be reused.
 type readRequest struct {
-	Partition store.Partition   `cbor:"1,keyasint"`
-	Demand    demand            `cbor:"2,keyasint"`
-	Keys      [][]byte          `cbor:"3,keyasint,omitempty"`
-	Range     *store.Range      `cbor:"4,keyasint,omitempty"`
-	Index     *store.IndexRange `cbor:"5,keyasint,omitempty"`
-	Wanted    []bool            `cbor:"6,keyasint,omitempty"` // partitions of Index
-	Needs     []partitionDemand `cbor:"7,keyasint,omitempty"`
-	Seen      []byte            `cbor:"9,keyasint,omitempty"` // a vector: return only the rows in Range that are not in it (see News)
-	ID        string            `cbor:"10,keyasint,omitempty"`
-	Counted   []store.Range     `cbor:"11,keyasint,omitempty"` // return the number of rows in each
-	Partial   bool              `cbor:"12,keyasint,omitempty"` // the sender understands readReply.More
-}
-
-type partitionDemand struct {
-	Partition store.Partition `cbor:"1,keyasint"`
-	Demand    demand          `cbor:"2,keyasint"`
+	Partition store.Partition        `cbor:"1,keyasint"`
+	Demand    wire.Demand            `cbor:"2,keyasint"`
+	Keys      [][]byte               `cbor:"3,keyasint,omitempty"`
+	Range     *store.Range           `cbor:"4,keyasint,omitempty"`
+	Index     *store.IndexRange      `cbor:"5,keyasint,omitempty"`
+	Wanted    []bool                 `cbor:"6,keyasint,omitempty"` // partitions of Index
+	Needs     []wire.PartitionDemand `cbor:"7,keyasint,omitempty"`
+	Seen      []byte                 `cbor:"9,keyasint,omitempty"` // a vector: return only the rows in Range that are not in it (see News)
+	ID        string                 `cbor:"10,keyasint,omitempty"`
+	Counted   []store.Range          `cbor:"11,keyasint,omitempty"` // return the number of rows in each
+	Partial   bool                   `cbor:"12,keyasint,omitempty"` // the sender understands readReply.More
 }
 
 // readReply has the result of a read. Rows has one row per element of Keys, in the same
@@ -50,22 +47,19 @@ func (r *readReply) truncate() {
 	const overhead = 5 // bytes of CBOR for each row
 	size := 0
 	for i, row := range r.Rows {
-		if size += len(row) + overhead; size > maxFound && i > 0 {
+		if size += len(row) + overhead; size > wire.MaxFound && i > 0 {
 			r.Rows, r.More = r.Rows[:i], true
 			return
 		}
 	}
 }
 
-// maxRead bounds the rows in one request to another node.
-const maxRead = 4096
-
 // fitting returns the first queries that fit into one request, given the bytes of their keys.
 func fitting[Q any](qs []Q, keyBytes func(Q) int) []Q {
 	const overhead = 64 // bytes of CBOR for each query, at most
 	size := 0
 	for i, q := range qs {
-		if size += keyBytes(q) + overhead; i == maxRead || size > p2p.MaxMessage/2 && i > 0 {
+		if size += keyBytes(q) + overhead; i == wire.MaxRead || size > p2p.MaxMessage/2 && i > 0 {
 			return qs[:i]
 		}
 	}
@@ -73,8 +67,8 @@ func fitting[Q any](qs []Q, keyBytes func(Q) int) []Q {
 }
 
 func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readRequest) (reply readReply, err error) {
-	if int(request.Partition) >= len(s.partitions) || len(request.Keys) > maxRead || len(request.Counted) > maxRead || len(request.ID) > store.MaxRequestID {
-		return readReply{}, errMalformed
+	if int(request.Partition) >= len(s.partitions) || len(request.Keys) > wire.MaxRead || len(request.Counted) > wire.MaxRead || len(request.ID) > store.MaxRequestID {
+		return readReply{}, wire.ErrMalformed
 	}
 	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
 	if request.Partial {
@@ -83,8 +77,8 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 	switch {
 	case request.Range != nil:
 		r := *request.Range
-		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > maxRead {
-			return readReply{}, errMalformed
+		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 || r.Limit > wire.MaxRead {
+			return readReply{}, wire.ErrMalformed
 		}
 		return s.handleRange(ctx, r, request)
 	case request.Index != nil:
@@ -111,9 +105,9 @@ func (s *Store) handleRange(ctx context.Context, r store.Range, request readRequ
 func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, error) {
 	ks := make([]store.Key, len(request.Keys))
 	for i, b := range request.Keys {
-		k, _, err := consumeKey(b)
+		k, _, err := wire.ConsumeKey(b)
 		if err != nil || s.partitionOf(k.Slot) != request.Partition {
-			return readReply{}, errMalformed
+			return readReply{}, wire.ErrMalformed
 		}
 		ks[i] = k
 	}
@@ -132,7 +126,7 @@ func (s *Store) handleGet(ctx context.Context, request readRequest) (readReply, 
 func (s *Store) handleCounts(ctx context.Context, request readRequest) (reply readReply, err error) {
 	for _, r := range request.Counted {
 		if s.partitionOf(r.Slot) != request.Partition || r.Limit < 1 {
-			return readReply{}, errMalformed
+			return readReply{}, wire.ErrMalformed
 		}
 	}
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
@@ -144,11 +138,11 @@ func (s *Store) handleCounts(ctx context.Context, request readRequest) (reply re
 
 func (s *Store) handleIndex(ctx context.Context, request readRequest) (readReply, error) {
 	r := *request.Index
-	if len(request.Wanted) != len(s.partitions) || r.Limit < 1 || r.Limit > maxRead {
-		return readReply{}, errMalformed
+	if len(request.Wanted) != len(s.partitions) || r.Limit < 1 || r.Limit > wire.MaxRead {
+		return readReply{}, wire.ErrMalformed
 	}
 	if !s.servesAll(request.Wanted) {
-		return readReply{}, errNotServing
+		return readReply{}, wire.ErrNotServing
 	}
 	if err := s.meetAll(ctx, request.Needs); err != nil {
 		return readReply{}, err
@@ -157,10 +151,10 @@ func (s *Store) handleIndex(ctx context.Context, request readRequest) (readReply
 }
 
 // meetAll is meet for several partitions.
-func (s *Store) meetAll(ctx context.Context, needs []partitionDemand) error {
+func (s *Store) meetAll(ctx context.Context, needs []wire.PartitionDemand) error {
 	for _, n := range needs {
 		if int(n.Partition) >= len(s.partitions) {
-			return errMalformed
+			return wire.ErrMalformed
 		}
 		if err := s.meet(ctx, n.Partition, n.Demand); err != nil {
 			return err
@@ -182,7 +176,7 @@ func (s *Store) servesAll(wanted []bool) bool {
 func entriesReply(entries []store.Entry, err error) (readReply, error) {
 	var reply readReply
 	for _, e := range entries {
-		reply.Rows = append(reply.Rows, e.Row.Append(appendKey(nil, e.Key)))
+		reply.Rows = append(reply.Rows, e.Row.Append(wire.AppendKey(nil, e.Key)))
 	}
 	return reply, err
 }
@@ -190,7 +184,7 @@ func entriesReply(entries []store.Entry, err error) (readReply, error) {
 func (r readReply) entries() ([]store.Entry, error) {
 	out := make([]store.Entry, len(r.Rows))
 	for i, b := range r.Rows {
-		k, rest, err := consumeKey(b)
+		k, rest, err := wire.ConsumeKey(b)
 		if err != nil {
 			return nil, err
 		}
@@ -222,7 +216,7 @@ func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, r
 	defer cancel()
 	err := s.call(within, node, protocol, request, reply)
 	if errors.Is(err, p2p.ErrTooLarge) { // a batch of long keys
-		return errTooMuch
+		return wire.ErrTooMuch
 	}
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return fmt.Errorf("%w: no answer within %s", p2p.ErrUnreachable, readAttempt)
@@ -231,19 +225,19 @@ func (s *Store) attempt(ctx context.Context, node p2p.NodeID, protocol string, r
 }
 
 // getRemote reads keys on another node, in as many requests as they and their rows need.
-func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, ks []store.Key) ([]crdt.Row, error) {
+func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, ks []store.Key) ([]crdt.Row, error) {
 	rows := make([]crdt.Row, 0, len(ks))
 	for len(rows) < len(ks) {
 		request := readRequest{Partition: p, Demand: d, Partial: true}
 		for _, k := range fitting(ks[len(rows):], func(k store.Key) int { return len(k.Sort) }) {
-			request.Keys = append(request.Keys, appendKey(nil, k))
+			request.Keys = append(request.Keys, wire.AppendKey(nil, k))
 		}
 		var reply readReply
 		if err := s.ask(ctx, node, request, &reply); err != nil {
 			return nil, err
 		}
 		if n := len(reply.Rows); n == 0 || n > len(request.Keys) || n < len(request.Keys) && !reply.More {
-			return nil, errMalformed
+			return nil, wire.ErrMalformed
 		}
 		for _, b := range reply.Rows {
 			row, _, err := crdt.ConsumeRow(b)
@@ -253,13 +247,13 @@ func (s *Store) getRemote(ctx context.Context, node p2p.NodeID, p store.Partitio
 			rows = append(rows, row)
 		}
 	}
-	untracked(ctx, s, groupOfKey, ks...)
+	untracked(ctx, s, subscription.GroupOfKey, ks...)
 	return rows, nil
 }
 
 // countRemote counts ranges on another node, in as many requests as their keys need.
-func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, rs []store.Range) ([]int, error) {
-	defer untracked(ctx, s, groupOfRange, rs...)
+func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, rs []store.Range) ([]int, error) {
+	defer untracked(ctx, s, subscription.GroupOfRange, rs...)
 	counts := make([]int, 0, len(rs))
 	for len(counts) < len(rs) {
 		part := fitting(rs[len(counts):], func(r store.Range) int { return len(r.Prefix) + len(r.After) })
@@ -268,7 +262,7 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 			return nil, err
 		}
 		if len(reply.Counts) != len(part) {
-			return nil, errMalformed
+			return nil, wire.ErrMalformed
 		}
 		counts = append(counts, reply.Counts...)
 	}
@@ -276,8 +270,8 @@ func (s *Store) countRemote(ctx context.Context, node p2p.NodeID, p store.Partit
 }
 
 // scanRemote scans a range on another node.
-func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d demand, r store.Range) ([]store.Entry, error) {
-	defer untracked(ctx, s, groupOfRange, r)
+func (s *Store) scanRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range) ([]store.Entry, error) {
+	defer untracked(ctx, s, subscription.GroupOfRange, r)
 	return s.scanPages(ctx, node, r.After, r.Limit, func(after string, limit int) readRequest {
 		part := r
 		part.After, part.Limit = after, limit
@@ -297,7 +291,7 @@ func (s *Store) scanIndexRemote(ctx context.Context, sh *share, r store.IndexRan
 // scanPages reads up to limit rows after a key from another node, in as many requests as they need.
 func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, limit int, page func(after string, limit int) readRequest) (all []store.Entry, _ error) {
 	for ; ; after = all[len(all)-1].Key.Sort {
-		asked := min(limit-len(all), maxRead)
+		asked := min(limit-len(all), wire.MaxRead)
 		request := page(after, asked)
 		request.Partial = true
 		var reply readReply
@@ -317,7 +311,7 @@ func (s *Store) scanPages(ctx context.Context, node p2p.NodeID, after string, li
 // writeRequest is a client's write for the receiver to coordinate.
 type writeRequest struct {
 	Write      store.Write `cbor:"1,keyasint"`
-	Demand     demand      `cbor:"2,keyasint"`
+	Demand     wire.Demand `cbor:"2,keyasint"`
 	Durability int         `cbor:"3,keyasint"`
 	ID         string      `cbor:"4,keyasint,omitempty"`
 }
@@ -332,7 +326,7 @@ type writeReply struct {
 
 func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeRequest) (reply writeReply, err error) {
 	if len(request.ID) > store.MaxRequestID {
-		return writeReply{}, errMalformed
+		return writeReply{}, wire.ErrMalformed
 	}
 	defer func(began time.Time) { s.traceServed(ctx, "write", request.ID, from, began, err) }(time.Now())
 	p, size, err := s.checkWrite(request.Write)
@@ -350,14 +344,14 @@ func (s *Store) handleWrite(ctx context.Context, from p2p.NodeID, request writeR
 	return reply, err
 }
 
-func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, d demand, durability int) (store.Receipt, error) {
+func (s *Store) writeRemote(ctx context.Context, node p2p.NodeID, w store.Write, d wire.Demand, durability int) (store.Receipt, error) {
 	var reply writeReply
 	request := writeRequest{Write: w, Demand: d, Durability: durability, ID: store.RequestOf(ctx).Name()}
 	ctx, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
 	version := s.writeVersion(w)
 	if err := s.call(ctx, node, writeProtocol(version), request, &reply); err != nil {
-		if version > previousWire && errors.Is(err, errNotServing) {
+		if version > previousWire && errors.Is(err, wire.ErrNotServing) {
 			err = store.ErrEarlierBuild
 		}
 		unsent := errors.Is(err, p2p.ErrUnreachable) && !errors.Is(err, p2p.ErrLost) // also if connecting took too long

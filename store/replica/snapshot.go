@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // snapshotRequest asks for the rows of a partition after a key.
@@ -32,7 +33,7 @@ type snapshotReply struct {
 // handleSnapshot collects a page. Like handleFetch, it reads the context before the rows.
 func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshotRequest) (snapshotReply, error) {
 	if int(request.Partition) >= len(s.partitions) {
-		return snapshotReply{}, errMalformed
+		return snapshotReply{}, wire.ErrMalformed
 	}
 	p := s.partitions[request.Partition]
 	rec := p.record()
@@ -44,7 +45,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 			return snapshotReply{}, err
 		}
 		if !mine.Covers(stable) {
-			return snapshotReply{}, errNotServing
+			return snapshotReply{}, wire.ErrNotServing
 		}
 	} else {
 		reply.Base = rec.base.Append(nil)
@@ -59,7 +60,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 			if err != nil {
 				return false, err
 			}
-			reply.Rows = append(reply.Rows, append(appendKey(nil, k), value...))
+			reply.Rows = append(reply.Rows, append(wire.AppendKey(nil, k), value...))
 			reply.Last = bytes.Clone(key)
 			size += len(key) + len(value) + rowOverhead
 			return true, nil
@@ -69,7 +70,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 		reply.Last = nil
 	}
 	if err == nil && !p.isStill(trusts) {
-		err = errNotServing
+		err = wire.ErrNotServing
 	}
 	return reply, err
 }
@@ -112,7 +113,7 @@ func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Part
 			request.After, request.Stable = sn.after, sn.stable.Append(nil)
 		}
 		w, err := s.snapshotPage(ctx, peer, request)
-		if errors.Is(err, errNotServing) && len(request.After) > 0 {
+		if errors.Is(err, wire.ErrNotServing) && len(request.After) > 0 {
 			// This peer lacks some of the base with which the snapshot began: start
 			// again.
 			w, err = s.snapshotPage(ctx, peer, snapshotRequest{Partition: id})
@@ -149,7 +150,7 @@ func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snaps
 		return nil, err
 	}
 	if !w.theirs.Covers(w.stable) || len(w.last) > 0 && bytes.Compare(w.last, w.after) <= 0 {
-		return nil, errMalformed
+		return nil, wire.ErrMalformed
 	}
 	if w.rows, w.bytes, err = readRows(request.Partition, reply.Rows, s.partitionOf); err != nil {
 		return nil, err
@@ -161,7 +162,7 @@ func (s *Store) snapshotPage(ctx context.Context, peer p2p.NodeID, request snaps
 			inOrder = inOrder && bytes.Compare(key, dataKey(w.rows[i-1].Key)) > 0
 		}
 		if !inOrder {
-			return nil, errMalformed
+			return nil, wire.ErrMalformed
 		}
 	}
 	return w, nil

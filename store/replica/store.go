@@ -19,8 +19,8 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/relay"
 	"grapevine/store"
+	"grapevine/store/replica/internal/subscription"
 	"grapevine/store/ring"
-	"grapevine/store/rowcache"
 )
 
 // Config configures a Store. All fields without a stated default are required.
@@ -137,10 +137,8 @@ type Store struct {
 	guard      guard
 	seldom     rate.Sometimes // limits warnings about peers that run a later build
 	refusals   refusals
-	cache      *rowcache.Cache
-	commits    atomic.Uint64 // the position of local changes in cache
-	feeds      feeds
-	subscriber *subscriber
+	subscriber *subscription.Subscriber
+	publisher  *subscription.Publisher
 	heartbeat  heartbeat
 
 	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
@@ -168,8 +166,8 @@ func Open(cfg Config) (*Store, error) {
 		acks: acks{}, couriers: newCouriers(),
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
 		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
-		feeds: feeds{to: map[p2p.NodeID]*feed{}}, cache: must(rowcache.New(cacheBytes)), subscriber: newSubscriber(),
 	}
+	s.openCache()
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	if err := s.loadIdentity(); err != nil {
@@ -251,10 +249,10 @@ func (s *Store) register() {
 	handle(s, protoCompare, s.handleCompare)
 	handle(s, protoRead, unlessDraining(s, s.handleRead))
 	handle(s, protoLookup, unlessDraining(s, s.handleLookup))
-	handle(s, protoRenew, unlessDraining(s, s.handleRenew))
+	handle(s, protoRenew, unlessDraining(s, s.publisher.HandleRenew))
 	handle(s, protoFill, unlessDraining(s, s.handleFill))
-	handle(s, protoFeed, s.handleFeed)
-	handle(s, protoFlush, s.handleFlush)
+	handle(s, protoFeed, s.subscriber.HandleFeed)
+	handle(s, protoFlush, s.publisher.HandleFlush)
 	for version := previousWire; version <= Wire; version++ {
 		handle(s, writeProtocol(version), unlessDraining(s, s.handleWrite))
 	}

@@ -305,11 +305,14 @@ func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
 func TestARowIsStaleForNoLongerThanTheLeaseWhateverBefallsItsSource(t *testing.T) {
 	t.Parallel()
 	for name, befall := range map[string]func(*cluster, p2p.NodeID){
-		"hangs":         (*cluster).hang,
-		"crashes":       (*cluster).crash,
-		"drains":        func(c *cluster, source p2p.NodeID) { c.on(source).Drain() },
-		"ends its feed": func(c *cluster, source p2p.NodeID) { c.on(source).AbortFeeds() },
-		"restarts":      func(c *cluster, source p2p.NodeID) { c.crash(source); c.start(source); c.settle() },
+		"hangs":   (*cluster).hang,
+		"crashes": (*cluster).crash,
+		"drains":  func(c *cluster, source p2p.NodeID) { c.on(source).Drain() },
+		"ends its feed": func(c *cluster, source p2p.NodeID) {
+			k, _, _ := c.away()
+			c.on(source).OverflowFeeds(k)
+		},
+		"restarts": func(c *cluster, source p2p.NodeID) { c.crash(source); c.start(source); c.settle() },
 		"leaves": func(c *cluster, source p2p.NodeID) {
 			if err := c.on(source).Leave(); err != nil {
 				c.t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"grapevine/crdt/hlc"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 const (
@@ -20,7 +21,6 @@ const (
 	syncHurry   = 100 * time.Millisecond // between rounds while catching up
 	inFlight    = 100 * time.Millisecond // time for the newest writes to arrive by themselves
 	fewMissing  = 4096                   // fewer missing dots are given that time
-	vectorChunk = 64                     // partitions per exchange of vectors
 )
 
 // kick requests a round of anti-entropy soon, with one peer or, if peer is empty, with
@@ -301,7 +301,7 @@ func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
 			owed = append(owed, store.Partition(i))
 		}
 	}
-	for ps := range slices.Chunk(owed, vectorChunk) {
+	for ps := range slices.Chunk(owed, wire.MaxVectors) {
 		if _, err := s.exchangeVectors(s.ctx, peer, ps); err != nil {
 			return err
 		}
@@ -311,7 +311,7 @@ func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
 
 // reconcileAll is reconcile for any number of partitions.
 func (s *Store) reconcileAll(peer p2p.NodeID, ps []store.Partition) error {
-	for chunk := range slices.Chunk(ps, vectorChunk) {
+	for chunk := range slices.Chunk(ps, wire.MaxVectors) {
 		if err := s.reconcile(peer, chunk); err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/crdt/hlc"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // txn combines the effects of many pieces of work into one engine batch. Only the applier
@@ -400,7 +401,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 	}
 	of.adding.Add(d)
 	of.grown.logged++
-	t.batch.Put(t.keep(appendDotKey(t.bytes, p, d)), t.keep(appendTouched(t.bytes, packed(), rows)))
+	t.batch.Put(t.keep(appendDotKey(t.bytes, p, d)), t.keep(appendTouched(t.bytes, wire.Packed(), rows)))
 	t.changes = append(t.changes, store.Change{Partition: p, Dot: d, Keys: keys})
 }
 

@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // syncRequest opens a round. If the digests are equal, the round ends, so an idle cluster
@@ -63,7 +64,7 @@ func (s *Store) exchangeVectors(ctx context.Context, peer p2p.NodeID, ps []store
 		return nil, err
 	}
 	if len(reply.Vectors) != len(ps) {
-		return nil, errMalformed
+		return nil, wire.ErrMalformed
 	}
 	out := &answer{partitions: ps, vectors: make([]*causal.Vector, len(ps)), reply: &reply}
 	for i, b := range reply.Vectors {
@@ -110,13 +111,13 @@ func (s *Store) handleSync(_ context.Context, peer p2p.NodeID, request syncReque
 // according to the caller's.
 func (s *Store) handleVecs(_ context.Context, peer p2p.NodeID, request vecsRequest) (vecsReply, error) {
 	if len(request.Partitions) != len(request.Vectors) || len(request.Partitions) > len(s.partitions) {
-		return vecsReply{}, errMalformed
+		return vecsReply{}, wire.ErrMalformed
 	}
 	var reply vecsReply
 	behind := kick{peer: peer}
 	for i, id := range request.Partitions {
 		if int(id) >= len(s.partitions) {
-			return vecsReply{}, errMalformed
+			return vecsReply{}, wire.ErrMalformed
 		}
 		theirs, _, err := causal.ConsumeVector(request.Vectors[i])
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // The messages that are sent rarely are CBOR; rows in them have their own encoding.
@@ -57,7 +58,7 @@ func handle[In, Out any](s *Store, protocol string, h func(context.Context, p2p.
 			return nil, s.malformed(from, err)
 		}
 		out, err := h(ctx, from, in)
-		if errors.Is(err, errMalformed) || errors.Is(err, causal.ErrMalformed) {
+		if errors.Is(err, wire.ErrMalformed) || errors.Is(err, causal.ErrMalformed) {
 			return nil, s.malformed(from, err)
 		}
 		if err != nil {
@@ -66,10 +67,6 @@ func handle[In, Out any](s *Store, protocol string, h func(context.Context, p2p.
 		return cbor.Marshal(out)
 	}))
 }
-
-// errNotServing is a node's answer to a request for a partition that it does not own or
-// has not caught up with.
-var errNotServing = errors.New("replica: the node does not serve this partition now")
 
 // wireErrors has the errors that keep their identity across nodes.
 var wireErrors = map[string]error{
@@ -80,7 +77,7 @@ var wireErrors = map[string]error{
 	"overloaded":  store.ErrOverloaded,
 	"no-space":    store.ErrNoSpace,
 	"behind":      store.ErrBehind,
-	"not-serving": errNotServing,
+	"not-serving": wire.ErrNotServing,
 	"closed":      store.ErrEngineClosed,
 }
 
@@ -101,10 +98,10 @@ func localError(err error) error {
 	var remote *p2p.RemoteError
 	if errors.As(err, &remote) {
 		if remote.Code == p2p.CodeUnsupported { // its build lacks the handler, or has not registered it yet
-			return errNotServing
+			return wire.ErrNotServing
 		}
 		if remote.Code == errShunned.Code { // it has done nothing, so another may be asked
-			return errNotServing
+			return wire.ErrNotServing
 		}
 		if known := wireErrors[remote.Code]; known != nil {
 			return known

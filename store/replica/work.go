@@ -5,6 +5,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // localWrite is a client's write that this node coordinates.
@@ -42,7 +43,7 @@ func (w *localWrite) add(t *txn) error {
 	w.delta, w.err = w.change(t)
 	switch {
 	case errors.Is(w.err, store.ErrExists), errors.Is(w.err, store.ErrNotFound),
-		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, errNotServing):
+		errors.Is(w.err, store.ErrUnavailable), errors.Is(w.err, wire.ErrNotServing):
 		return nil
 	case w.err == nil && w.asHint:
 		t.record(w.partition).hinted += w.bytes
@@ -55,7 +56,7 @@ func (w *localWrite) add(t *txn) error {
 func (w *localWrite) change(t *txn) (delta, error) {
 	switch {
 	case !w.asHint && !t.s.serves(w.partition):
-		return delta{}, errNotServing
+		return delta{}, wire.ErrNotServing
 	case t.peek(w.partition).dropping:
 		return delta{}, store.ErrUnavailable
 	case w.revival != nil:

@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 // How long an acknowledgement waits for copies besides the coordinator's. Copies that are
@@ -34,7 +35,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		return store.Receipt{}, err
 	}
 	request := store.RequestOf(ctx)
-	d := demandOf(ctx, p)
+	d := wire.DemandOf(ctx, p)
 	durability := store.Default
 	if request != nil {
 		durability = request.Durability
@@ -120,9 +121,9 @@ func repeats(ms []store.Mutation) bool {
 }
 
 // writeHere coordinates a write.
-func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, size int, d demand, durability int) (store.Receipt, error) {
+func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write, size int, d wire.Demand, durability int) (store.Receipt, error) {
 	if !s.placement.Load().own[p] {
-		return store.Receipt{}, errNotServing
+		return store.Receipt{}, wire.ErrNotServing
 	}
 	// A row that this node has not received cannot be updated, and conditions on it would
 	// be evaluated wrongly, so wait as a read would.

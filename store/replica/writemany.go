@@ -10,6 +10,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
 )
 
 const (
@@ -167,7 +168,7 @@ func (s *Store) writeManyHere(ctx context.Context, ws []store.Write, urgent bool
 // writesRequest has writes for the receiver to coordinate. The reply says of each whether it was applied.
 type writesRequest struct {
 	Urgent bool         `cbor:"1,keyasint,omitempty"`
-	Keys   []byte       `cbor:"2,keyasint"` // a packed keyList, of all mutations
+	Keys   []byte       `cbor:"2,keyasint"` // a packed wire.KeyList, of all mutations
 	Writes [][]mutation `cbor:"3,keyasint"`
 }
 
@@ -182,11 +183,11 @@ type mutation struct {
 }
 
 func encodeWrites(ws []store.Write, urgent bool) writesRequest {
-	request, keys := writesRequest{Urgent: urgent, Writes: make([][]mutation, len(ws))}, packed()
+	request, keys := writesRequest{Urgent: urgent, Writes: make([][]mutation, len(ws))}, wire.Packed()
 	for i, w := range ws {
 		request.Writes[i] = make([]mutation, len(w.Mutations))
 		for j, m := range w.Mutations {
-			request.Keys = keys.append(request.Keys, m.Key)
+			request.Keys = keys.Append(request.Keys, m.Key)
 			request.Writes[i][j] = mutation{Op: m.Op, If: m.If, Value: m.Value, Fields: m.Fields, Ends: m.Ends}
 		}
 	}
@@ -194,14 +195,14 @@ func encodeWrites(ws []store.Write, urgent bool) writesRequest {
 }
 
 func (r writesRequest) decode() (ws []store.Write, err error) {
-	ws, keys, rest, bytes := make([]store.Write, len(r.Writes)), packed(), r.Keys, 0
+	ws, keys, rest, bytes := make([]store.Write, len(r.Writes)), wire.Packed(), r.Keys, 0
 	for i, ms := range r.Writes {
 		ws[i].Mutations = make([]store.Mutation, len(ms))
 		for j, m := range ms {
 			var k store.Key
-			k, rest, err = keys.consume(rest)
+			k, rest, err = keys.Consume(rest)
 			if bytes += len(k.Sort); err != nil || bytes > consignmentBytes {
-				return nil, errMalformed
+				return nil, wire.ErrMalformed
 			}
 			ws[i].Mutations[j] = store.Mutation{Key: k, Op: m.Op, If: m.If, Value: m.Value, Fields: m.Fields, Ends: m.Ends}
 		}

@@ -1,4 +1,4 @@
-package replica
+package wire
 
 import (
 	"encoding/binary"
@@ -8,20 +8,21 @@ import (
 	"grapevine/store"
 )
 
-// appendKey encodes a key: slot, family, length, sort.
-func appendKey(b []byte, k store.Key) []byte { return new(keyList).append(b, k) }
+// AppendKey encodes a key: slot, family, length, sort.
+func AppendKey(b []byte, k store.Key) []byte { return new(KeyList).Append(b, k) }
 
-func consumeKey(b []byte) (store.Key, []byte, error) { return new(keyList).consume(b) }
+// ConsumeKey decodes a key of AppendKey, and returns the bytes after it.
+func ConsumeKey(b []byte) (store.Key, []byte, error) { return new(KeyList).Consume(b) }
 
-// keyList encodes or decodes keys one after another. The zero keyList takes each by itself, as
+// KeyList encodes or decodes keys one after another. The zero KeyList takes each by itself, as
 // most messages have them.
 //
 // The logs and messages pack their lists: the keys of a write are mostly one post in many homes, or many posts
 // in one. In place of its length, a packed key has packedMark plus the number of bytes with which
 // its sort begins like the one before; then the number with which it ends like that; then the
 // length and the bytes of what lies between.
-type keyList struct {
-	packs  bool
+type KeyList struct {
+	Packs  bool   // leave out what a key shares with the one before
 	before string // the last sort, if it packs
 	// sorts has those that were decoded last, several in one allocation.
 	sorts strings.Builder
@@ -33,16 +34,18 @@ const sortsRoom = 512
 // packedMark is longer than any sort, so that a list that is not packed reads like one that is.
 const packedMark = store.MaxSort + 1
 
-func packed() *keyList { return &keyList{packs: true} }
+// Packed returns a list that packs its keys.
+func Packed() *KeyList { return &KeyList{Packs: true} }
 
-func (l *keyList) append(b []byte, k store.Key) []byte {
+// Append encodes the next key.
+func (l *KeyList) Append(b []byte, k store.Key) []byte {
 	b = append(binary.BigEndian.AppendUint16(b, uint16(k.Slot)), byte(k.Family))
 	middle := k.Sort
 	if head, tail := shared(l.before, k.Sort); head+tail > 3 {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(packedMark+head)), uint64(tail))
 		middle = middle[head : len(middle)-tail]
 	}
-	if l.packs {
+	if l.Packs {
 		l.before = k.Sort
 	}
 	return append(binary.AppendUvarint(b, uint64(len(middle))), middle...)
@@ -71,10 +74,11 @@ func shared(a, b string) (head, tail int) {
 
 func wordAt(s string, at int) uint64 { return binary.LittleEndian.Uint64([]byte(s[at : at+8])) }
 
-func (l *keyList) consume(b []byte) (store.Key, []byte, error) {
-	head, tail, middle, rest, err := cutKey(b)
+// Consume decodes the next key, and returns the bytes after it.
+func (l *KeyList) Consume(b []byte) (store.Key, []byte, error) {
+	head, tail, middle, rest, err := CutKey(b)
 	if err != nil || head+tail > len(l.before) {
-		return store.Key{}, nil, errMalformed
+		return store.Key{}, nil, ErrMalformed
 	}
 	if size := head + len(middle) + tail; l.sorts.Cap()-l.sorts.Len() < size {
 		room := min(4*l.sorts.Cap(), sortsRoom)
@@ -86,16 +90,16 @@ func (l *keyList) consume(b []byte) (store.Key, []byte, error) {
 	l.sorts.Write(middle)
 	l.sorts.WriteString(l.before[len(l.before)-tail:])
 	sort := l.sorts.String()[at:]
-	if l.packs {
+	if l.Packs {
 		l.before = sort
 	}
 	return store.Key{Slot: store.Slot(binary.BigEndian.Uint16(b)), Family: store.Family(b[2]), Sort: sort}, rest, nil
 }
 
-// cutKey returns the parts of the sort of an encoded key, and what follows the key.
-func cutKey(b []byte) (head, tail int, middle, rest []byte, err error) {
+// CutKey returns the parts of the sort of an encoded key, and what follows the key.
+func CutKey(b []byte) (head, tail int, middle, rest []byte, err error) {
 	if len(b) < 3 {
-		return 0, 0, nil, nil, errMalformed
+		return 0, 0, nil, nil, ErrMalformed
 	}
 	size, rest := cutLength(b[3:])
 	if size >= packedMark {
@@ -104,7 +108,7 @@ func cutKey(b []byte) (head, tail int, middle, rest []byte, err error) {
 		size, rest = cutLength(rest)
 	}
 	if size < 0 || head+tail+size > store.MaxSort || size > len(rest) {
-		return 0, 0, nil, nil, errMalformed
+		return 0, 0, nil, nil, ErrMalformed
 	}
 	return head, tail, rest[:size], rest[size:], nil
 }
@@ -118,22 +122,24 @@ func cutLength(b []byte) (int, []byte) {
 	return int(length), b[n:]
 }
 
-func (l *keyList) appendAll(b []byte, ks []store.Key) []byte {
+// AppendAll encodes the number of keys, then the keys.
+func (l *KeyList) AppendAll(b []byte, ks []store.Key) []byte {
 	b = binary.AppendUvarint(b, uint64(len(ks)))
 	for _, k := range ks {
-		b = l.append(b, k)
+		b = l.Append(b, k)
 	}
 	return b
 }
 
-func (l *keyList) consumeAll(b []byte) (ks []store.Key, rest []byte, err error) {
-	count, rest, err := consumeCount(b)
+// ConsumeAll decodes the keys of AppendAll, and returns the bytes after them.
+func (l *KeyList) ConsumeAll(b []byte) (ks []store.Key, rest []byte, err error) {
+	count, rest, err := ConsumeCount(b)
 	if err != nil || count == 0 {
 		return nil, rest, err
 	}
 	ks = make([]store.Key, min(count, len(rest)/4+1)) // no key is shorter
 	for i := range ks {
-		if ks[i], rest, err = l.consume(rest); err != nil {
+		if ks[i], rest, err = l.Consume(rest); err != nil {
 			return nil, nil, err
 		}
 	}

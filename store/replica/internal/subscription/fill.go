@@ -1,0 +1,234 @@
+package subscription
+
+import (
+	"context"
+	"slices"
+
+	"grapevine/crdt"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+	"grapevine/store/rowcache"
+)
+
+// smallCount is the count up to which the rows are returned too, so that a cache can keep it up to date.
+const smallCount = 64
+
+// Rows is the rows that this node stores.
+type Rows interface {
+	// View calls fn with one snapshot of the rows.
+	View(fn func(Snapshot) error) error
+}
+
+// Snapshot reads like store.Rows, except that an absent row is not an error.
+type Snapshot interface {
+	Get(store.Key) (crdt.Row, error)
+	Scan(store.Range) ([]store.Entry, error)
+	Count(store.Range) (int, error)
+}
+
+// fillRead is a read for a cache.
+type fillRead struct {
+	_     struct{} `cbor:",toarray"`
+	Kind  store.ReadKind
+	Span  wire.Span
+	Track bool // the result is cached, so changes of its row group are wanted
+	Last  bool // the last key of the group is wanted too
+}
+
+func fillReadOf(r store.Read) fillRead { return fillRead{Kind: r.Kind, Span: wire.SpanOf(r.Range)} }
+
+// FillRequest asks a source for rows of any partitions, and for their changes from now on.
+type FillRequest struct {
+	ID    string                 `cbor:"1,keyasint,omitempty"`
+	Needs []wire.PartitionDemand `cbor:"2,keyasint,omitempty"`
+	Feed  uint64                 `cbor:"3,keyasint"`
+	From  uint64                 `cbor:"4,keyasint"` // the position up to which the caller has the feed
+	Reads []fillRead             `cbor:"5,keyasint"`
+}
+
+// FillReply has one result for each read.
+type FillReply struct {
+	Results  []fillResult `cbor:"1,keyasint"`
+	Position uint64       `cbor:"2,keyasint"` // the results reflect the feed up to here
+	Changes  FeedPart     `cbor:"3,keyasint"` // zero if the feed has ended: then nothing is tracked
+}
+
+type fillResult struct {
+	_     struct{} `cbor:",toarray"`
+	Rows  []byte   // keys and rows, one after another
+	Count int
+	Last  string
+}
+
+// readAll answers reads from one snapshot of this node's rows.
+func readAll(rows Rows, reads []fillRead) ([]rowcache.Result, error) {
+	results := make([]rowcache.Result, len(reads))
+	err := rows.View(func(snapshot Snapshot) (err error) {
+		lasts := map[Group]string{}
+		for i, read := range reads {
+			r := read.Span.Range()
+			last, known := lasts[GroupOfRange(r)]
+			if read.Last && !known {
+				if last, err = lastKey(snapshot, r); err != nil {
+					return err
+				}
+				lasts[GroupOfRange(r)], known = last, true
+			}
+			if !known || r.Prefix <= last { // most groups are empty, and a new post's rows would come last
+				if results[i], err = readOne(snapshot, read.Kind, r); err != nil {
+					return err
+				}
+			}
+			if read.Last {
+				results[i].Last, results[i].HasLast = last, true
+			}
+		}
+		return nil
+	})
+	return results, err
+}
+
+// lastKey returns the greatest sort key in the row group of a range, "" if it is empty.
+func lastKey(snapshot Snapshot, r store.Range) (string, error) {
+	found, err := snapshot.Scan(store.Range{Slot: r.Slot, Family: r.Family, Reverse: true, Limit: 1})
+	if len(found) == 0 {
+		return "", err
+	}
+	return found[0].Key.Sort, err
+}
+
+func readOne(snapshot Snapshot, kind store.ReadKind, r store.Range) (result rowcache.Result, err error) {
+	switch kind {
+	case store.ReadRow:
+		e := store.Entry{Key: store.Key{Slot: r.Slot, Family: r.Family, Sort: r.Prefix}}
+		if e.Row, err = snapshot.Get(e.Key); e.Row.Exists() {
+			result.Entries = []store.Entry{e}
+		}
+	case store.ReadCount:
+		if result.Count, err = snapshot.Count(r); err != nil || result.Count == 0 || result.Count > smallCount {
+			return result, err
+		}
+		fallthrough
+	default:
+		result.Entries, err = snapshot.Scan(r)
+	}
+	result.Count = len(result.Entries)
+	return result, err
+}
+
+// FillLocal reads this node's rows, and caches them.
+func (s *Subscriber) FillLocal(rows Rows, reads []store.Read) ([]rowcache.Result, error) {
+	asked, fills := make([]fillRead, len(reads)), make([]rowcache.Fill, len(reads))
+	for i, r := range reads {
+		if asked[i] = fillReadOf(r); s.cfg.Cached(r.Family) {
+			fills[i] = s.cache.Begin(r, localVersion)
+			asked[i].Track, asked[i].Last = true, fills[i].WantsLast
+		}
+	}
+	position := s.commits.Load()
+	results, err := readAll(rows, asked)
+	for i := range asked {
+		if err == nil && asked[i].Track {
+			fills[i].End(results[i], position)
+		}
+	}
+	return results, err
+}
+
+// FillFrom reads rows from a node that SourceFor has returned, and caches those of the partitions
+// that it feeds.
+func (s *Subscriber) FillFrom(ctx context.Context, node p2p.NodeID, needs []wire.PartitionDemand, reads []store.Read) ([]rowcache.Result, error) {
+	if len(reads) > wire.MaxRead || slices.ContainsFunc(reads, func(r store.Read) bool { return r.Kind == store.ReadRange && r.Limit > wire.MaxRead }) {
+		return nil, wire.ErrTooMuch
+	}
+	from := s.source(node)
+	request := FillRequest{ID: store.RequestOf(ctx).Name(), Needs: needs, Feed: from.feed.Load(), From: from.next.Load(), Reads: make([]fillRead, len(reads))}
+	fills := make([]rowcache.Fill, len(reads))
+	for i, r := range reads {
+		request.Reads[i] = fillReadOf(r)
+		if version := s.Version(r.Slot, r.Family); version != localVersion && s.cfg.Cached(r.Family) && s.feedsSlot(from, r.Slot) {
+			fills[i] = s.cache.Begin(r, version)
+			request.Reads[i].Track, request.Reads[i].Last = true, fills[i].WantsLast
+			s.want(from, GroupOfRange(r.Range))
+		}
+	}
+	reply, err := s.cluster.Fill(ctx, node, request)
+	if err != nil {
+		return nil, err
+	}
+	results, err := reply.decode(request.Reads)
+	if err != nil {
+		return nil, err
+	}
+	tracked := reply.Changes.Feed == request.Feed && s.applyFeed(from, reply.Changes)
+	for i, r := range reads {
+		if tracked && request.Reads[i].Track && s.feedsSlot(from, r.Slot) {
+			fills[i].End(results[i], reply.Position)
+		} else {
+			s.Invalidate(GroupOfRange(r.Range))
+		}
+	}
+	return results, nil
+}
+
+func (r FillReply) decode(reads []fillRead) ([]rowcache.Result, error) {
+	if len(r.Results) != len(reads) {
+		return nil, wire.ErrMalformed
+	}
+	results := make([]rowcache.Result, len(reads))
+	for i, result := range r.Results {
+		results[i] = rowcache.Result{Count: result.Count, Last: result.Last, HasLast: reads[i].Last}
+		for rest := result.Rows; len(rest) > 0; {
+			var e store.Entry
+			var err error
+			if e.Key, rest, err = wire.ConsumeKey(rest); err == nil {
+				e.Row, rest, err = crdt.ConsumeRow(rest)
+			}
+			if err != nil {
+				return nil, err
+			}
+			results[i].Entries = append(results[i].Entries, e)
+		}
+	}
+	return results, nil
+}
+
+// HandleFill answers a peer's reads, and tracks their groups in its feed.
+func (pub *Publisher) HandleFill(ctx context.Context, from p2p.NodeID, request FillRequest) (reply FillReply, err error) {
+	malformed := func(r fillRead) bool {
+		return r.Kind > store.ReadCount || r.Span.Limit < 1 || r.Kind == store.ReadRange && r.Span.Limit > wire.MaxRead
+	}
+	if len(request.Reads) > wire.MaxRead || slices.ContainsFunc(request.Reads, malformed) {
+		return reply, wire.ErrMalformed
+	}
+	unserved := func(r fillRead) bool { return !pub.serves(r.Span.Slot) }
+	if slices.ContainsFunc(request.Reads, unserved) {
+		return reply, wire.ErrNotServing
+	}
+	if err := pub.node.Await(ctx, request.Needs); err != nil {
+		return reply, err
+	}
+	reply.Position = pub.track(from, request.Feed, request.Reads) // before the read, so that no change is missed
+	results, err := readAll(pub.node, request.Reads)
+	if err != nil {
+		return reply, err
+	}
+	if slices.ContainsFunc(request.Reads, unserved) { // the copy may have been dropped meanwhile
+		return reply, wire.ErrNotServing
+	}
+	size := 0
+	reply.Results = make([]fillResult, len(results))
+	for i, r := range results {
+		var rows []byte
+		for _, e := range r.Entries {
+			rows = e.Row.Append(wire.AppendKey(rows, e.Key))
+		}
+		if size += len(rows) + len(r.Last) + 16; size > wire.MaxFound-maxFeed {
+			return FillReply{}, wire.ErrTooMuch
+		}
+		reply.Results[i] = fillResult{Rows: rows, Count: r.Count, Last: r.Last}
+	}
+	reply.Changes = pub.since(from, request.Feed, request.From)
+	return reply, nil
+}

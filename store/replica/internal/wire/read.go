@@ -1,0 +1,76 @@
+package wire
+
+import (
+	"context"
+
+	"grapevine/crdt/causal"
+	"grapevine/store"
+)
+
+// Demand is what a request requires of the owner that serves it.
+type Demand struct {
+	Needs  []byte `cbor:"1,keyasint,omitempty"` // vector of the writes that the session must see
+	Quorum bool   `cbor:"2,keyasint,omitempty"`
+	// Everyone extends Quorum to all reachable owners.
+	Everyone bool `cbor:"3,keyasint,omitempty"`
+}
+
+// DemandOf returns what the request of a context requires of an owner of a partition.
+func DemandOf(ctx context.Context, p store.Partition) Demand {
+	r := store.RequestOf(ctx)
+	if r == nil {
+		return Demand{}
+	}
+	d := Demand{Quorum: r.Consistency != store.One, Everyone: r.Consistency == store.Everyone}
+	if needs := r.Needs(p); len(needs) > 0 {
+		d.Needs = VectorOf(needs).Append(nil)
+	}
+	return d
+}
+
+// None reports whether any owner can answer at once.
+func (d Demand) None() bool { return len(d.Needs) == 0 && !d.Quorum }
+
+// Vector returns the vector of the writes that the session must see.
+func (d Demand) Vector() (*causal.Vector, error) {
+	if len(d.Needs) == 0 {
+		return causal.NewVector(), nil
+	}
+	needs, _, err := causal.ConsumeVector(d.Needs)
+	return needs, err
+}
+
+// VectorOf returns a session's needs as a vector.
+func VectorOf(needs []store.Need) *causal.Vector {
+	v := causal.NewVector()
+	for _, n := range needs {
+		v.AddRange(n.Replica, n.Range)
+	}
+	return v
+}
+
+// PartitionDemand is a demand on one partition.
+type PartitionDemand struct {
+	Partition store.Partition `cbor:"1,keyasint"`
+	Demand    Demand          `cbor:"2,keyasint"`
+}
+
+// Span is a store.Range without the names of its fields.
+type Span struct {
+	_             struct{} `cbor:",toarray"`
+	Slot          store.Slot
+	Family        store.Family
+	Prefix, After string
+	Reverse       bool
+	Limit         int
+}
+
+// SpanOf converts a range for a message.
+func SpanOf(r store.Range) Span {
+	return Span{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+}
+
+// Range is the inverse of SpanOf.
+func (r Span) Range() store.Range {
+	return store.Range{Slot: r.Slot, Family: r.Family, Prefix: r.Prefix, After: r.After, Reverse: r.Reverse, Limit: r.Limit}
+}

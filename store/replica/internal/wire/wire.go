@@ -1,0 +1,42 @@
+// Package wire has the encodings, limits and errors that the protocols of store/replica share.
+package wire
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"grapevine/p2p"
+	"grapevine/store"
+)
+
+const (
+	// MaxRead bounds the rows in one request to another node.
+	MaxRead = 4096
+	// MaxFound bounds the bytes of the rows in one reply.
+	MaxFound = p2p.MaxMessage - 64
+	// MaxVectors bounds the partitions whose vectors one request asks for.
+	MaxVectors = 64
+)
+
+var (
+	// ErrMalformed is returned for a message or a stored entry that cannot be decoded.
+	ErrMalformed = errors.New("replica: malformed message")
+	// ErrNotServing is a node's answer to a request for a partition that it does not own or has
+	// not caught up with.
+	ErrNotServing = errors.New("replica: the node does not serve this partition now")
+	// ErrTooMuch refuses a batch of reads that does not fit into one message. The caller then
+	// reads one partition at a time.
+	ErrTooMuch = fmt.Errorf("%w: too much for one message", store.ErrUnavailable)
+)
+
+// ConsumeCount reads a number of elements, each at least one byte long. Callers let their
+// slices grow element by element instead of allocating for the number, which a malicious
+// sender could choose at will.
+func ConsumeCount(b []byte) (int, []byte, error) {
+	count, n := binary.Uvarint(b)
+	if n <= 0 || count > uint64(len(b)) {
+		return 0, nil, ErrMalformed
+	}
+	return int(count), b[n:], nil
+}
