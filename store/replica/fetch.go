@@ -16,8 +16,7 @@ import (
 // of a small dot takes several times its encoded size.
 const (
 	maxPage     = 192 << 10
-	rowOverhead = 256 // for each row in a page, in addition to its encoding
-	dotOverhead = 192 // for each dot
+	dotOverhead = 192 // for each dot; see also wire.RowOverhead
 )
 
 type fetchRequest struct {
@@ -98,7 +97,7 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 		}
 		s.metrics.fetched.Add(float64(len(pg.dots) - min(last.rest, 1)))
 		s.metrics.fetchedBytes.Add(float64(pg.bytes))
-		transfer.note(len(pg.rows), pg.bytes)
+		transfer.Add(len(pg.rows), pg.bytes)
 		s.yield(ctx, began)
 	}
 }
@@ -289,7 +288,7 @@ func (b *pageBuilder) addDot(snapshot store.Snapshot, dot causal.Dot, logged []b
 		encoded := row.Append(wire.AppendKey(nil, r.key))
 		b.sent[r.key] = true
 		b.reply.Rows = append(b.reply.Rows, encoded)
-		b.bytes += len(encoded) + rowOverhead
+		b.bytes += len(encoded) + wire.RowOverhead
 		size += len(encoded)
 	}
 	entry := appendTouched(causal.AppendDot(nil, dot), new(wire.KeyList), rows)

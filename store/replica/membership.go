@@ -388,3 +388,6 @@ func (s *Store) needsRoute(id p2p.NodeID) bool {
 	m, listed := view.Member(id)
 	return listed && m.State != ring.Gone && !faulty(skipRelay)
 }
+
+// View returns a copy of this node's ring view, or nil before it has joined.
+func (s *Store) View() *ring.View { return s.viewNow() }

@@ -9,6 +9,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
+	"grapevine/store/replica/internal/inspect"
 )
 
 // partition is this node's state of one partition.
@@ -45,7 +46,7 @@ type partition struct {
 	// theirs has a lower bound of what each peer has on its disk, as long as it keeps
 	// that disk.
 	theirs   map[p2p.NodeID]*causal.Vector
-	transfer *transfer // in progress, or nil
+	transfer *inspect.Progress // in progress, or nil
 
 	// fetching is held while fetching from a peer, so that nothing is transferred twice.
 	fetching sync.Mutex
@@ -244,43 +245,8 @@ func (p *partition) vectorDigest() uint64 {
 	return p.digest
 }
 
-// Transfer is a partition that is being copied to this node.
-type Transfer struct {
-	From     p2p.NodeID
-	Snapshot bool  // all rows are copied, because the missing writes are no longer logged
-	Rows     int64 // so far
-	Bytes    int64 // so far
-	Started  time.Time
-}
-
-// transfer is a Transfer that is updated while it is shown to others.
-type transfer struct {
-	mu   sync.Mutex
-	seen Transfer
-}
-
-func (t *transfer) note(rows int, bytes int64) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.seen.Rows += int64(rows)
-	t.seen.Bytes += bytes
-}
-
-func (t *transfer) isSnapshot() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.seen.Snapshot = true
-}
-
-func (t *transfer) show() *Transfer {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	seen := t.seen
-	return &seen
-}
-
-func (p *partition) beginTransfer(from p2p.NodeID, now time.Time) *transfer {
-	t := &transfer{seen: Transfer{From: from, Started: now}}
+func (p *partition) beginTransfer(from p2p.NodeID, now time.Time) *inspect.Progress {
+	t := inspect.NewProgress(from, now)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.transfer = t

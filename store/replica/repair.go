@@ -2,7 +2,10 @@ package replica
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+
+	"github.com/zeebo/xxh3"
 
 	"grapevine/p2p"
 	"grapevine/store"
@@ -119,4 +122,32 @@ func (s *Store) takeRows(ctx context.Context, peer p2p.NodeID, id store.Partitio
 		}
 		after = w.reached
 	}
+}
+
+// Digest reads a partition's rows as stored here and returns their number and a hash,
+// which is equal if and only if all keys and values are.
+func (s *Store) Digest(p store.Partition) (digest uint64, rows int, err error) {
+	pl := s.placement.Load()
+	if pl == nil {
+		return 0, 0, store.ErrUnavailable
+	}
+	first, last := pl.ring.Slots(p)
+	h := xxh3.New()
+	err = s.engine.View(func(snapshot store.Snapshot) error {
+		from := dataPrefix(nil, first, 0)
+		return snapshot.Scan([]byte{spaceData}, from, false, func(key, value []byte) bool {
+			if store.Slot(binary.BigEndian.Uint16(key[1:])) > last {
+				return false
+			}
+			rows++
+			var size [8]byte
+			binary.BigEndian.PutUint32(size[:], uint32(len(key)))
+			binary.BigEndian.PutUint32(size[4:], uint32(len(value)))
+			_, _ = h.Write(size[:]) // hashes never return errors
+			_, _ = h.Write(key)
+			_, _ = h.Write(value)
+			return true
+		})
+	})
+	return h.Sum64(), rows, err
 }

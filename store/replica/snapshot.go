@@ -11,6 +11,7 @@ import (
 	"grapevine/crdt/causal"
 	"grapevine/p2p"
 	"grapevine/store"
+	"grapevine/store/replica/internal/inspect"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -62,7 +63,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 			}
 			reply.Rows = append(reply.Rows, append(wire.AppendKey(nil, k), value...))
 			reply.Last = bytes.Clone(key)
-			size += len(key) + len(value) + rowOverhead
+			size += len(key) + len(value) + wire.RowOverhead
 			return true, nil
 		})
 	})
@@ -100,8 +101,8 @@ func (s *Store) scanPartition(snapshot store.Snapshot, p store.Partition, after 
 
 // takeSnapshot copies all rows of a partition from a peer that no longer logs some of the
 // missing dots. It resumes an interrupted snapshot, even one from another peer.
-func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Partition, transfer *transfer) error {
-	transfer.isSnapshot()
+func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Partition, transfer *inspect.Progress) error {
+	transfer.MarkSnapshot()
 	s.metrics.snapshots.Inc()
 	for {
 		began := time.Now()
@@ -125,7 +126,7 @@ func (s *Store) takeSnapshot(ctx context.Context, peer p2p.NodeID, id store.Part
 			return err
 		}
 		s.metrics.fetchedBytes.Add(float64(w.bytes))
-		transfer.note(len(w.rows), w.bytes)
+		transfer.Add(len(w.rows), w.bytes)
 		s.yield(ctx, began)
 	}
 }

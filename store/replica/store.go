@@ -257,7 +257,7 @@ func (s *Store) register() {
 		handle(s, writeProtocol(version), unlessDraining(s, s.handleWrite))
 	}
 	handle(s, protoWrites, unlessDraining(s, s.handleWrites))
-	handle(s, protoRestore, s.handleRestore)
+	handle(s, protoRestore, backupHost{s}.handleRestore)
 	s.registerPrevious()
 }
 
@@ -317,3 +317,26 @@ func (s *Store) partitionOf(slot store.Slot) store.Partition {
 // stores reports whether this node is to keep a copy of a partition according to the
 // ring.
 func (s *Store) stores(p store.Partition) bool { return s.placement.Load().hold[p] }
+
+// Ring returns the placement that follows from the ring view, or nil before this node has
+// joined.
+func (s *Store) Ring() *ring.Ring {
+	if pl := s.placement.Load(); pl != nil {
+		return pl.ring
+	}
+	return nil
+}
+
+// Hinted reports whether this node stores a partition for its owners, as a hint.
+func (s *Store) Hinted(p store.Partition) bool {
+	return !s.stores(p) && s.partitions[p].record().hinted > 0
+}
+
+// Applied reports whether a write is durable here. It returns false until this node knows
+// the ring, since nothing has been read from its disk before.
+func (s *Store) Applied(seen store.Seen) bool {
+	if s.placement.Load() == nil || int(seen.Partition) >= len(s.partitions) {
+		return false
+	}
+	return s.partitions[seen.Partition].has(seen.Dot)
+}

@@ -5,6 +5,7 @@ import (
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
+	"grapevine/store/replica/internal/backup"
 	"grapevine/store/replica/internal/wire"
 )
 
@@ -12,7 +13,7 @@ import (
 type localWrite struct {
 	partition store.Partition
 	write     store.Write
-	revival   *revival // of rows of a backup, instead of write
+	restore   *backup.Step // rows of a backup, instead of write
 	bytes     int64
 	urgency   urgency
 	asHint    bool          // this node does not own the partition
@@ -59,8 +60,8 @@ func (w *localWrite) change(t *txn) (delta, error) {
 		return delta{}, wire.ErrNotServing
 	case t.peek(w.partition).dropping:
 		return delta{}, store.ErrUnavailable
-	case w.revival != nil:
-		return t.revive(w.partition, *w.revival)
+	case w.restore != nil:
+		return t.restore(w.partition, *w.restore)
 	}
 	return t.coordinate(w)
 }

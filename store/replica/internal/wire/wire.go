@@ -17,6 +17,8 @@ const (
 	MaxFound = p2p.MaxMessage - 64
 	// MaxVectors bounds the partitions whose vectors one request asks for.
 	MaxVectors = 64
+	// RowOverhead estimates the bytes that a row takes in the engine besides its encoding.
+	RowOverhead = 256
 )
 
 var (

@@ -1,4 +1,4 @@
-package replica
+package backup
 
 import (
 	"slices"
@@ -11,7 +11,7 @@ import (
 func TestABirthComesBackWithItsTimeItsFieldsAndItsSum(t *testing.T) {
 	t.Parallel()
 	a, b := causal.Dot{Replica: 1, Seq: 5}, causal.Dot{Replica: 2, Seq: 9}
-	backup := crdt.Row{
+	saved := crdt.Row{
 		Births: []crdt.Birth{{Dot: a, Time: 50, Value: []byte("a")}, {Dot: b, Time: 60, Value: []byte("b")}},
 		Fields: []crdt.Field{
 			{ID: 1, Birth: a, Dot: causal.Dot{Replica: 3, Seq: 1}, Time: 70, Value: []byte("a1")},
@@ -23,14 +23,14 @@ func TestABirthComesBackWithItsTimeItsFieldsAndItsSum(t *testing.T) {
 		},
 	}
 	var row crdt.Row
-	for i := range backup.Births {
-		if !lacks(row, backup, i) {
+	for i := range saved.Births {
+		if !lacks(row, saved, i) {
 			t.Fatalf("birth %d passes for there", i)
 		}
-		change := reborn(backup, i, causal.Dot{Replica: 7, Seq: uint64(i + 1)})
+		change := reborn(saved, i, causal.Dot{Replica: 7, Seq: uint64(i + 1)})
 		row = crdt.Merge(row, causal.Nothing{}, change, causal.Nothing{})
 	}
-	if lacks(row, backup, 0) || lacks(row, backup, 1) {
+	if lacks(row, saved, 0) || lacks(row, saved, 1) {
 		t.Error("a restored row passes for one that lacks a birth")
 	}
 	first, _ := row.First()
@@ -57,9 +57,9 @@ func TestABirthComesBackWithItsTimeItsFieldsAndItsSum(t *testing.T) {
 
 func TestARowThatAnotherWroteIsNotRestored(t *testing.T) {
 	t.Parallel()
-	backup := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 1, Seq: 5}, Time: 50}}}
+	saved := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 1, Seq: 5}, Time: 50}}}
 	other := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 7, Seq: 1}, Time: 51}}}
-	if lacks(other, backup, 0) {
+	if lacks(other, saved, 0) {
 		t.Error("it passes for absent")
 	}
 }
