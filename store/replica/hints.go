@@ -135,7 +135,7 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 // handleHold stores a batch for owners that its coordinator cannot reach.
 func (s *Store) handleHold(ctx context.Context, from p2p.NodeID, message []byte) ([]byte, error) {
 	if s.hintBytes()+int64(len(message)) > maxHints {
-		return nil, wireError(store.ErrNoSpace)
+		return nil, wire.ToRemote(store.ErrNoSpace)
 	}
 	return s.takeBatch(ctx, from, message, true)
 }

@@ -17,13 +17,12 @@ const Wire = 5
 // previousWire is the Wire of the previous release, which every peer speaks.
 const previousWire = 4
 
-// The protocol names of this package.
+// The protocol names of this package, except membership.Protocol and writeProtocol.
 const (
 	protoBundle   = "replica/bundle/4" // one-way: batches and acknowledgements, see encodeBundle
 	protoWrites   = "replica/writes/4" // writes of any partitions -> which were applied
 	protoPush     = "replica/push"     // batch -> nothing, when durable
 	protoHold     = "replica/hold"     // batch -> nothing, when kept for unreachable owners
-	protoRing     = "replica/ring"     // ring view -> ring view
 	protoSeen     = "replica/seen"     // replica -> highest known sequence numbers
 	protoSync     = "replica/sync"     // digests
 	protoVecs     = "replica/vecs"     // version vectors
@@ -78,12 +77,12 @@ func (s *Store) takeBatch(ctx context.Context, from p2p.NodeID, message []byte, 
 	done := make(chan error, 1)
 	work := &remoteBatch{s: s, batch: b, hint: hint, done: func(err error) { done <- err }}
 	if err := s.submit(ctx, work); err != nil {
-		return nil, wireError(err)
+		return nil, wire.ToRemote(err)
 	}
 	select {
 	case err := <-done:
 		if err != nil {
-			return nil, wireError(err)
+			return nil, wire.ToRemote(err)
 		}
 		return []byte{ackKind(s.lagsIn(b))}, nil
 	case <-ctx.Done():

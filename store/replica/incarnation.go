@@ -271,7 +271,7 @@ func (s *Store) vouches(r causal.Replica, peer p2p.NodeID) bool {
 		return false
 	}
 	if reply.Ring != request.Ring {
-		_ = s.exchangeRing(s.ctx, peer) // if it fails the peer is asked again
+		_ = s.membership.Exchange(s.ctx, peer) // if it fails the peer is asked again
 		return false
 	}
 	for i, p := range reply.Partitions {

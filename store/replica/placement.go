@@ -27,6 +27,8 @@ type placement struct {
 	owners []p2p.NodeID // of any partition, except this node
 	// lives has the incarnations of the members that are not gone.
 	lives map[causal.Replica]bool
+	// members has their ids.
+	members map[p2p.NodeID]bool
 }
 
 // ownerSet is the set of nodes that store some partitions.
@@ -42,11 +44,11 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	n := r.Partitions()
 	pl := &placement{
 		ring: r, self: self, sets: make([]*ownerSet, n), own: make([]bool, n), hold: make([]bool, n),
-		lives: map[causal.Replica]bool{},
+		lives: map[causal.Replica]bool{}, members: map[p2p.NodeID]bool{},
 	}
 	for _, m := range r.View().Members() {
 		if m.State != ring.Gone {
-			pl.lives[m.Replica] = true
+			pl.lives[m.Replica], pl.members[m.Node] = true, true
 		}
 	}
 	sets := map[string]*ownerSet{}

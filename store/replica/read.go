@@ -90,7 +90,7 @@ func (s *Store) sees(p store.Partition, needs *causal.Vector) bool {
 	if missing.Empty() {
 		return true
 	}
-	doubtful := s.doubts.any(s.alive)
+	doubtful := s.membership.Diverged()
 	for _, r := range missing.Replicas() {
 		last := causal.Dot{Replica: r, Seq: needs.Max(r)}
 		if doubtful || s.placement.Load().lives[r] || missing.Contains(last) {

@@ -151,3 +151,12 @@ func (s *Store) Digest(p store.Partition) (digest uint64, rows int, err error) {
 	})
 	return h.Sum64(), rows, err
 }
+
+// Repair compares this node with all reachable members: the vectors immediately, and the
+// rows of each partition as soon as no writes arrive for it.
+func (s *Store) Repair() {
+	for _, p := range s.partitions {
+		p.doubt(true)
+	}
+	s.kickSync("")
+}

@@ -19,7 +19,9 @@ import (
 	"grapevine/p2p"
 	"grapevine/p2p/relay"
 	"grapevine/store"
+	"grapevine/store/replica/internal/membership"
 	"grapevine/store/replica/internal/subscription"
+	"grapevine/store/replica/internal/wire"
 	"grapevine/store/ring"
 )
 
@@ -76,15 +78,8 @@ type Config struct {
 	Metrics   prometheus.Registerer // default: not registered
 }
 
-// Beside is what a node keeps beside its rows, in the partitions that the ring gives it. Both
-// methods begin what is to be done, and are called again until they return true.
-type Beside interface {
-	// Ready reports whether a node that has caught up with its rows can count as an owner.
-	Ready(now *ring.Ring) bool
-	// HandedOver reports whether the owners have everything that is here, according to a
-	// placement without this node. It is in force if final.
-	HandedOver(next *ring.Ring, final bool) bool
-}
+// Beside is per-partition data stored outside the rows.
+type Beside = membership.Attachments
 
 // nothing is a Beside of no data.
 type nothing struct{}
@@ -106,8 +101,7 @@ type Store struct {
 	identity      identities
 	awaitingProof atomic.Bool // a reachable member has not yet confirmed the identity
 
-	adopting chan struct{}             // a lock on changes of the view, held by sending
-	view     atomic.Pointer[ring.View] // immutable; nil before this node has joined
+	membership *membership.Manager
 
 	placement  atomic.Pointer[placement] // nil before this node has joined
 	partitions []*partition              // set before placement
@@ -128,12 +122,8 @@ type Store struct {
 	couriers   *couriers
 	inquiries  inquiries
 	topics     *topics
-	ringGossip p2p.Topic
-	doubts     doubts
 	kicks      chan kick
 	syncing    syncing
-	leaving    leaving
-	draining   atomic.Bool
 	guard      guard
 	seldom     rate.Sometimes // limits warnings about peers that run a later build
 	refusals   refusals
@@ -161,11 +151,11 @@ func Open(cfg Config) (*Store, error) {
 	cfg.setDefaults()
 	s := &Store{
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
-		known: make(chan struct{}), adopting: make(chan struct{}, 1), queue: make(chan queued, queueLen),
+		known: make(chan struct{}), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
 		acks: acks{}, couriers: newCouriers(),
 		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
-		kicks: make(chan kick, 64), leaving: leaving{left: make(chan struct{})},
+		kicks: make(chan kick, 64),
 	}
 	s.openCache()
 	s.topics = &topics{broadcaster: cfg.Broadcaster, receive: s.receiveBatch, joined: map[string]p2p.Topic{}}
@@ -179,12 +169,16 @@ func Open(cfg Config) (*Store, error) {
 	s.links = relay.New(relay.Config{Transport: cfg.Transport, Members: cfg.Members, Wanted: s.needsRoute, Changed: s.rerouted.raise, Log: cfg.Log})
 	s.metrics = newMetrics(cfg.Metrics, s)
 	s.outbox = newOutbox(uint64(s.clock.Now()))
-	s.register()
 	var err error
-	if s.ringGossip, err = cfg.Broadcaster.Join(ringTopic, s.receiveRing); err != nil {
+	s.membership, err = membership.Open(s.ctx, membership.Config{
+		Self: cfg.Self, Node: memberHost{s}, Attachments: cfg.Beside, Weight: cfg.Weight, Zone: cfg.Zone, Edge: cfg.Edge,
+		Transport: s.links, Broadcaster: cfg.Broadcaster, Members: cfg.Members, Malformed: s.malformed, Log: cfg.Log,
+	})
+	if err != nil {
 		_ = s.links.Close() // it never fails
 		return nil, fmt.Errorf("replica: %w", err)
 	}
+	s.register()
 	if err := s.loadView(); err != nil {
 		_ = s.Close() // the first error counts
 		return nil, fmt.Errorf("replica: %w", err)
@@ -225,7 +219,7 @@ func (s *Store) Close() error {
 	s.cancel()
 	s.done.Wait()
 	s.topics.close()
-	return errors.Join(s.links.Close(), s.ringGossip.Close())
+	return errors.Join(s.links.Close(), s.membership.Close())
 }
 
 // Replica returns the current incarnation of this node's disk.
@@ -237,7 +231,7 @@ func (s *Store) Serving() <-chan struct{} { return s.known }
 
 func (s *Store) register() {
 	t := s.links
-	t.Handle(protoRing, s.guarded(s.handleRing))
+	t.Handle(membership.Protocol, s.guarded(s.membership.Handle))
 	t.Handle(protoBundle, s.guarded(s.afterJoin(s.handleBundle)))
 	t.Handle(protoPush, s.guarded(s.afterJoin(s.handlePush)))
 	t.Handle(protoHold, s.guarded(s.afterJoin(s.handleHold)))
@@ -265,44 +259,10 @@ func (s *Store) register() {
 func (s *Store) afterJoin(h p2p.Handler) p2p.Handler {
 	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if s.placement.Load() == nil {
-			return nil, wireError(store.ErrUnavailable)
+			return nil, wire.ToRemote(store.ErrUnavailable)
 		}
 		return h(ctx, from, request)
 	}
-}
-
-// loadView installs the ring view of the last run, or founds the cluster.
-func (s *Store) loadView() error {
-	var encoded []byte
-	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
-		encoded, _, err = snapshot.Get(metaKey(metaView))
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if encoded != nil {
-		v, _, err := ring.ConsumeView(encoded)
-		if err != nil {
-			return fmt.Errorf("ring view: %w", err)
-		}
-		return s.install(v)
-	}
-	if s.cfg.Found == nil {
-		return nil
-	}
-	return s.Found(*s.cfg.Found)
-}
-
-// Found founds a cluster with this node as its only member. It fails if the node is in
-// one.
-func (s *Store) Found(cluster ring.Cluster) error {
-	v := ring.NewView(cluster)
-	v.Set(ring.Member{
-		Node: s.cfg.Self, Replica: s.identity.now().replica, State: ring.Active,
-		Weight: s.cfg.Weight, Zone: s.cfg.Zone, Epoch: 1,
-	})
-	return s.adopt(v)
 }
 
 // partitionOf returns the partition of a slot. It needs the ring.

@@ -253,7 +253,7 @@ func (s *Store) round(peer p2p.NodeID) error {
 	if reply.Ring != place.ring.Digest() {
 		// With different views the shared partitions differ, so the views are merged
 		// first.
-		if err := s.exchangeRing(s.ctx, peer); err != nil {
+		if err := s.membership.Exchange(s.ctx, peer); err != nil {
 			return err
 		}
 		s.kickSync(peer)

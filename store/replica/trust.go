@@ -106,3 +106,21 @@ func (w *completion) add(t *txn) error {
 	}
 	return nil
 }
+
+// allCaughtUp reports whether this node has caught up with every partition that it
+// stores.
+func (s *Store) allCaughtUp() bool {
+	place := s.placement.Load()
+	for i, p := range s.partitions {
+		if place.hold[i] && !p.ready() {
+			return false
+		}
+	}
+	return true
+}
+
+// Lags reports whether this node owns a partition but has not caught up with it.
+func (s *Store) Lags(p store.Partition) bool {
+	place := s.placement.Load()
+	return place != nil && place.own[p] && !s.partitions[p].ready()
+}

@@ -51,7 +51,7 @@ func (s *Store) call(ctx context.Context, to p2p.NodeID, protocol string, in, ou
 func handle[In, Out any](s *Store, protocol string, h func(context.Context, p2p.NodeID, In) (Out, error)) {
 	s.links.Handle(protocol, s.guarded(func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 		if s.placement.Load() == nil {
-			return nil, wireError(store.ErrUnavailable)
+			return nil, wire.ToRemote(store.ErrUnavailable)
 		}
 		var in In
 		if err := decoding.Unmarshal(request, &in); err != nil {
@@ -62,36 +62,10 @@ func handle[In, Out any](s *Store, protocol string, h func(context.Context, p2p.
 			return nil, s.malformed(from, err)
 		}
 		if err != nil {
-			return nil, wireError(err)
+			return nil, wire.ToRemote(err)
 		}
 		return cbor.Marshal(out)
 	}))
-}
-
-// wireErrors has the errors that keep their identity across nodes.
-var wireErrors = map[string]error{
-	"not-found":   store.ErrNotFound,
-	"exists":      store.ErrExists,
-	"too-large":   store.ErrTooLarge,
-	"unavailable": store.ErrUnavailable,
-	"overloaded":  store.ErrOverloaded,
-	"no-space":    store.ErrNoSpace,
-	"behind":      store.ErrBehind,
-	"not-serving": wire.ErrNotServing,
-	"closed":      store.ErrEngineClosed,
-}
-
-// wireError gives an error the code from which localError restores it.
-func wireError(err error) error {
-	if err == nil {
-		return nil
-	}
-	for code, known := range wireErrors {
-		if errors.Is(err, known) {
-			return &p2p.RemoteError{Code: code, Message: err.Error()}
-		}
-	}
-	return err
 }
 
 func localError(err error) error {
@@ -103,9 +77,6 @@ func localError(err error) error {
 		if remote.Code == errShunned.Code { // it has done nothing, so another may be asked
 			return wire.ErrNotServing
 		}
-		if known := wireErrors[remote.Code]; known != nil {
-			return known
-		}
 	}
-	return err
+	return wire.FromRemote(err)
 }

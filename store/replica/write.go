@@ -60,7 +60,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 			},
 		}.run(ctx)
 	}
-	if errors.Is(err, errAllAway) && !s.placement.Load().own[p] && !s.leaving.begun() && !s.cfg.Edge {
+	if errors.Is(err, errAllAway) && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
 		receipt, err = s.asHint(ctx, p, w, size, d, durability)
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {

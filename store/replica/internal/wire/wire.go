@@ -3,11 +3,8 @@ package wire
 
 import (
 	"encoding/binary"
-	"errors"
-	"fmt"
 
 	"grapevine/p2p"
-	"grapevine/store"
 )
 
 const (
@@ -19,17 +16,6 @@ const (
 	MaxVectors = 64
 	// RowOverhead estimates the bytes that a row takes in the engine besides its encoding.
 	RowOverhead = 256
-)
-
-var (
-	// ErrMalformed is returned for a message or a stored entry that cannot be decoded.
-	ErrMalformed = errors.New("replica: malformed message")
-	// ErrNotServing is a node's answer to a request for a partition that it does not own or has
-	// not caught up with.
-	ErrNotServing = errors.New("replica: the node does not serve this partition now")
-	// ErrTooMuch refuses a batch of reads that does not fit into one message. The caller then
-	// reads one partition at a time.
-	ErrTooMuch = fmt.Errorf("%w: too much for one message", store.ErrUnavailable)
 )
 
 // ConsumeCount reads a number of elements, each at least one byte long. Callers let their

@@ -1,0 +1,80 @@
+package replica
+
+import (
+	"fmt"
+
+	"grapevine/store"
+	"grapevine/store/ring"
+)
+
+// loadView installs the ring view of the last run, or founds the cluster.
+func (s *Store) loadView() error {
+	var encoded []byte
+	err := s.engine.View(func(snapshot store.Snapshot) (err error) {
+		encoded, _, err = snapshot.Get(metaKey(metaView))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if encoded != nil {
+		v, _, err := ring.ConsumeView(encoded)
+		if err != nil {
+			return fmt.Errorf("ring view: %w", err)
+		}
+		return s.install(v)
+	}
+	if s.cfg.Found == nil {
+		return nil
+	}
+	return s.Found(*s.cfg.Found)
+}
+
+// install makes a durable view the current one. Calls do not overlap.
+func (s *Store) install(v *ring.View) error {
+	next := newPlacement(ring.New(v), s.cfg.Self)
+	previous := s.placement.Load()
+	if previous == nil {
+		if err := s.loadPartitions(next); err != nil {
+			return err
+		}
+	} else {
+		s.forgetDisks(previous.ring.View(), v)
+		s.loseTrust(previous, next)
+	}
+	s.placement.Store(next)
+	if err := s.topics.follow(next); err != nil {
+		return fmt.Errorf("topics: %w", err)
+	}
+	s.shake()
+	s.outbox.recheck()
+	s.ringChanged.raise()
+	if previous == nil {
+		close(s.known)
+	}
+	s.kickSync("")
+	return nil
+}
+
+// loseTrust stops reads from partitions that this node did not store until now.
+func (s *Store) loseTrust(previous, next *placement) {
+	for i, p := range s.partitions {
+		if next.hold[i] && !previous.hold[i] {
+			p.fallBehind()
+		}
+	}
+}
+
+// forgetDisks discards what was known of the disks of members that have left or have a
+// new disk.
+func (s *Store) forgetDisks(previous, next *ring.View) {
+	for _, m := range next.Members() {
+		old, known := previous.Member(m.Node)
+		if m.State != ring.Gone && (!known || old.Replica == m.Replica && old.State != ring.Gone) {
+			continue
+		}
+		for _, p := range s.partitions {
+			p.forget(m.Node)
+		}
+	}
+}

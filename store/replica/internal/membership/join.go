@@ -1,0 +1,138 @@
+package membership
+
+import (
+	"errors"
+	"time"
+
+	"grapevine/store/ring"
+)
+
+// The times between checks.
+const (
+	joinRetry        = 200 * time.Millisecond // whether a member has a view
+	leaveRetry       = 250 * time.Millisecond // whether others have taken over
+	attachmentsRetry = 50 * time.Millisecond  // whether Config.Attachments is ready
+	idleRetry        = time.Minute            // while nothing is awaited
+)
+
+// Found founds a cluster with this node as its only member. It fails if the node is in
+// one.
+func (mg *Manager) Found(cluster ring.Cluster) error {
+	v := ring.NewView(cluster)
+	v.Set(ring.Member{
+		Node: mg.cfg.Self, Replica: mg.node.Replica(), State: ring.Active,
+		Weight: mg.cfg.Weight, Zone: mg.cfg.Zone, Epoch: 1,
+	})
+	return mg.adopt(v)
+}
+
+// LearnView waits until this node has a view. It returns false if the Manager's context ends first.
+func (mg *Manager) LearnView() bool {
+	for mg.node.Ring() == nil {
+		if err := mg.askForView(); err != nil {
+			mg.cfg.Log.Debug("no ring view yet", "error", err)
+		}
+		select {
+		case <-time.After(joinRetry):
+		case <-mg.ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
+// Run adds this node to the ring as a joining member, makes it active once it has caught up, and
+// carries out Leave. It returns when the Manager's context ends. The store signals caughtUp when
+// partitions have caught up, and changed when the view or its incarnation has changed.
+func (mg *Manager) Run(caughtUp, changed <-chan struct{}) {
+	for {
+		again, err := mg.advance()
+		if err != nil && mg.ctx.Err() == nil {
+			mg.cfg.Log.Error("cannot update this node's ring entry", "error", err)
+		}
+		select {
+		case <-caughtUp:
+		case <-changed:
+			mg.announce()
+		case <-time.After(again):
+		case <-mg.ctx.Done():
+			return
+		}
+	}
+}
+
+// askForView asks the reachable members for their view until one returns it.
+func (mg *Manager) askForView() error {
+	err := errors.New("no member reached")
+	for _, m := range mg.cfg.Members.Members() {
+		if m.ID == mg.cfg.Self || !m.Alive {
+			continue
+		}
+		if err = mg.Exchange(mg.ctx, m.ID); err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// advance takes this node's next step in the ring if it is due, and returns when to check
+// again.
+func (mg *Manager) advance() (again time.Duration, err error) {
+	v := mg.View()
+	m, ok := v.Member(mg.cfg.Self)
+	replica := mg.node.Replica()
+	switch {
+	case mg.cfg.Edge && (!ok || m.State == ring.Gone):
+		return idleRetry, nil
+	case !ok:
+		m = ring.Member{Node: mg.cfg.Self, State: ring.Joining, Epoch: 1}
+		mg.describe(&m)
+	case mg.leaving.begun() && m.State == ring.Gone:
+		return leaveRetry, mg.concludeLeaving()
+	case m.State == ring.Gone:
+		mg.cfg.Log.Info("this node was forgotten; rejoining")
+		m.State, m.Epoch = ring.Joining, m.Epoch+1
+		mg.describe(&m)
+	case m.State == ring.Leaving:
+		mg.leaving.begin()
+		if !mg.succeeded(v) {
+			return leaveRetry, nil
+		}
+		m.State = ring.Gone
+		mg.cfg.Log.Info("handoff complete: no longer in the ring")
+	case m.Replica != replica || m.Weight != mg.cfg.Weight || m.Zone != mg.cfg.Zone:
+		mg.cfg.Log.Info("updating this node's ring entry", "replica", replica, "weight", mg.cfg.Weight, "zone", mg.cfg.Zone,
+			"old weight", m.Weight, "old zone", m.Zone)
+		m.Epoch++
+		mg.describe(&m)
+	case m.State == ring.Joining && mg.node.CaughtUp():
+		if !mg.cfg.Attachments.Ready(mg.node.Ring()) {
+			return attachmentsRetry, nil
+		}
+		m.State = ring.Active
+		mg.cfg.Log.Info("caught up: active in the ring")
+	default:
+		return idleRetry, nil
+	}
+	v.Set(m)
+	return idleRetry, mg.adopt(v)
+}
+
+// describe sets the fields that this node determines.
+func (mg *Manager) describe(m *ring.Member) {
+	m.Replica, m.Weight, m.Zone = mg.node.Replica(), mg.cfg.Weight, mg.cfg.Zone
+}
+
+// Active reports whether this node is an active member that has caught up, or an edge node
+// that knows the ring.
+func (mg *Manager) Active() bool {
+	v := mg.View()
+	if v == nil {
+		return false
+	}
+	m, ok := v.Member(mg.cfg.Self)
+	if mg.cfg.Edge && (!ok || m.State == ring.Gone) {
+		return true
+	}
+	return ok && m.State == ring.Active && mg.node.CaughtUp()
+}

@@ -1,0 +1,149 @@
+package membership
+
+import (
+	"errors"
+	"slices"
+	"sync"
+
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/ring"
+)
+
+// Errors of Leave and Forget.
+var (
+	ErrLastMember    = errors.New("replica: the only active member of a cluster cannot leave it")
+	ErrAlive         = errors.New("replica: the node is alive: it can leave by itself")
+	ErrUnknownMember = errors.New("replica: no such member of the ring")
+)
+
+// leaving records whether this process is to leave the ring, and whether it has.
+type leaving struct {
+	mu     sync.Mutex
+	wanted bool
+	done   bool
+	left   chan struct{} // closed when done
+}
+
+func (l *leaving) begin() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.wanted = true
+}
+
+func (l *leaving) begun() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.wanted
+}
+
+func (l *leaving) finish() (first bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if first = !l.done; first {
+		l.done = true
+		close(l.left)
+	}
+	return first
+}
+
+// Leave begins to hand this node's data over to others; the node leaves when they have
+// it. Leave returns ErrLastMember if no other member can take the data, and does nothing
+// if the node is already leaving.
+func (mg *Manager) Leave() error {
+	v := mg.View()
+	if v == nil {
+		return store.ErrUnavailable
+	}
+	m, ok := v.Member(mg.cfg.Self)
+	if !ok || m.State >= ring.Leaving {
+		return nil
+	}
+	isOther := func(o ring.Member) bool { return o.Node != mg.cfg.Self && o.State == ring.Active }
+	if !slices.ContainsFunc(v.Members(), isOther) {
+		return ErrLastMember
+	}
+	mg.leaving.begin()
+	m.State = ring.Leaving
+	v.Set(m)
+	return mg.adopt(v)
+}
+
+// Leaving reports whether this node has begun to leave the ring.
+func (mg *Manager) Leaving() bool { return mg.leaving.begun() }
+
+// Left returns a channel that is closed when this node has left the ring and the
+// reachable owners have confirmed that they have all its data. The process may then end.
+func (mg *Manager) Left() <-chan struct{} { return mg.leaving.left }
+
+// Forget removes a dead member from the ring. Others take over its partitions from the
+// remaining copies. If the member returns, it joins again with its data. Forget returns
+// ErrUnknownMember for an unknown node and ErrAlive for a reachable one.
+func (mg *Manager) Forget(id p2p.NodeID) error {
+	v := mg.View()
+	if v == nil {
+		return store.ErrUnavailable
+	}
+	m, ok := v.Member(id)
+	switch {
+	case !ok:
+		return ErrUnknownMember
+	case mg.node.Alive(id):
+		return ErrAlive
+	case m.State == ring.Gone:
+		return nil
+	}
+	m.State = ring.Gone
+	v.Set(m)
+	return mg.adopt(v)
+}
+
+// succeeded reports whether this node can leave the ring: the nodes that will own its
+// partitions store them already and have caught up.
+func (mg *Manager) succeeded(v *ring.View) bool {
+	without := v.Clone()
+	m, _ := without.Member(mg.cfg.Self)
+	m.State = ring.Gone
+	without.Set(m)
+	next := ring.New(without)
+	heirs := map[p2p.NodeID][]store.Partition{}
+	now, ownsAny := mg.node.Ring(), false
+	for i := range now.Partitions() {
+		p := store.Partition(i)
+		if !now.Owns(mg.cfg.Self, p) {
+			continue
+		}
+		ownsAny = true
+		for _, o := range next.Owners(p) {
+			if mg.node.Alive(o) || !now.Owns(o, p) {
+				heirs[o] = append(heirs[o], p)
+			}
+		}
+	}
+	for heir, ps := range heirs {
+		if !mg.node.PeerCaughtUp(heir, ps) {
+			return false
+		}
+	}
+	return (len(heirs) > 0 || !ownsAny) && mg.cfg.Attachments.HandedOver(next, false)
+}
+
+// concludeLeaving closes Left when the owners have everything that is stored here and at
+// least one other member has the view in which this node is gone, since gossip may have
+// lost it. This node no longer coordinates writes; it waits for those in
+// progress.
+func (mg *Manager) concludeLeaving() error {
+	if err := mg.node.FinishWrites(); err != nil {
+		return err
+	}
+	heard := func(m ring.Member) bool {
+		return m.Node != mg.cfg.Self && mg.node.Alive(m.Node) && mg.Exchange(mg.ctx, m.Node) == nil
+	}
+	if !slices.ContainsFunc(mg.View().Members(), heard) || !mg.node.HandedOver() || !mg.cfg.Attachments.HandedOver(mg.node.Ring(), true) {
+		return nil
+	}
+	if mg.leaving.finish() {
+		mg.cfg.Log.Info("left the cluster: the new owners have all of this node's data")
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+// Package membership decides who is in the ring. A Manager merges and spreads ring views (view.go),
+// takes its own node through the states joining, active, leaving and gone (join.go, leave.go), and
+// removes dead members.
+//
+// It knows nothing of rows. It asks the store, through Node, whether the data is where the next
+// state needs it. "Leaving and forgetting" in store/replica/DESIGN.md describes the rules.
+package membership
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+
+	"grapevine/crdt/causal"
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/ring"
+)
+
+// Node is what a Manager needs of the store on its own node.
+type Node interface {
+	// Ring returns the placement of the installed view, or nil if there is none.
+	Ring() *ring.Ring
+	// Install makes a view durable and then current. Calls do not overlap.
+	Install(*ring.View) error
+	// Replica returns the current incarnation of this node's disk.
+	Replica() causal.Replica
+	// Alive reports whether a node can be reached.
+	Alive(p2p.NodeID) bool
+	// CaughtUp reports whether this node has caught up with every partition that it stores.
+	CaughtUp() bool
+	// PeerCaughtUp asks a peer whether it stores some partitions and has caught up with them.
+	PeerCaughtUp(p2p.NodeID, []store.Partition) bool
+	// FinishWrites waits until the writes that are queued on this node are committed.
+	FinishWrites() error
+	// HandedOver asks the reachable owners whether they have everything that is stored here.
+	HandedOver() bool
+}
+
+// Attachments is per-partition data stored outside the rows. Both methods start the necessary
+// work, and are called again until they return true.
+type Attachments interface {
+	// Ready reports whether a node that has caught up with its rows can count as an owner.
+	Ready(now *ring.Ring) bool
+	// HandedOver reports whether the owners have everything that is here, according to a
+	// placement without this node. It is in force if final.
+	HandedOver(next *ring.Ring, final bool) bool
+}
+
+// Config configures a Manager. All fields are required, except those of the node's ring entry.
+type Config struct {
+	Self        p2p.NodeID
+	Node        Node
+	Attachments Attachments
+	Transport   p2p.Transport
+	Broadcaster p2p.Broadcaster
+	Members     p2p.Members
+	// Malformed is called for a view that cannot be decoded, and returns the error for the reply.
+	Malformed func(from p2p.NodeID, err error) error
+	Log       *slog.Logger
+
+	Weight uint32
+	Zone   string
+	Edge   bool // the node learns the view but does not join
+}
+
+// Manager maintains a node's ring view and its own entry in it. It is safe for concurrent use.
+type Manager struct {
+	cfg   Config
+	node  Node
+	ctx   context.Context
+	topic p2p.Topic
+
+	adopting chan struct{} // a lock on changes of the view, held by sending
+	doubts   doubts
+	leaving  leaving
+	draining atomic.Bool
+}
+
+// Open returns a Manager that listens for views until Close. Its work ends with ctx. The caller
+// registers Handle for Protocol, and calls LearnView and then Run.
+func Open(ctx context.Context, cfg Config) (_ *Manager, err error) {
+	mg := &Manager{cfg: cfg, node: cfg.Node, ctx: ctx, adopting: make(chan struct{}, 1), leaving: leaving{left: make(chan struct{})}}
+	if mg.topic, err = cfg.Broadcaster.Join(topic, mg.receive); err != nil {
+		return nil, err
+	}
+	return mg, nil
+}
+
+// Close stops listening for views.
+func (mg *Manager) Close() error { return mg.topic.Close() }

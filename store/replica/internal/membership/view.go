@@ -1,0 +1,162 @@
+package membership
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/replica/internal/wire"
+	"grapevine/store/ring"
+)
+
+const (
+	// Protocol exchanges views: the caller's, or nothing, for the merged one.
+	Protocol = "replica/ring"
+
+	topic           = "ring"
+	exchangeTimeout = 2 * time.Second
+)
+
+// View returns a copy of the ring view, or nil before this node has one.
+func (mg *Manager) View() *ring.View {
+	if r := mg.node.Ring(); r != nil {
+		return r.View()
+	}
+	return nil
+}
+
+// adopt merges a view into this node'mg. It makes the result durable before it acts on it
+// and announces it.
+func (mg *Manager) adopt(v *ring.View) error {
+	select {
+	case mg.adopting <- struct{}{}:
+		defer func() { <-mg.adopting }()
+	case <-mg.ctx.Done():
+		return store.ErrEngineClosed
+	}
+	merged := v.Clone()
+	if mine := mg.View(); mine != nil {
+		changed, err := mine.Merge(v)
+		if err != nil || !changed {
+			return err
+		}
+		merged = mine
+	}
+	return mg.node.Install(merged)
+}
+
+// announce publishes a changed view to all members. If a message is lost, the digests
+// in later exchanges reveal the difference.
+func (mg *Manager) announce() {
+	if v := mg.View(); v != nil {
+		if err := mg.topic.Publish(mg.ctx, v.Append(nil)); err != nil && mg.ctx.Err() == nil {
+			mg.cfg.Log.Debug("ring view not published", "error", err)
+		}
+	}
+}
+
+func (mg *Manager) receive(from p2p.NodeID, message []byte) {
+	v, _, err := ring.ConsumeView(message)
+	if err != nil {
+		_ = mg.cfg.Malformed(from, err) // a published message has no reply
+		return
+	}
+	if mg.View() == nil {
+		return // not joined: the view is requested explicitly
+	}
+	if err := mg.adopt(v); err != nil {
+		mg.cfg.Log.Warn("rejected a peer's ring view", "error", err)
+	}
+}
+
+// Handle merges the caller's view, if it has one, and returns this node'mg.
+func (mg *Manager) Handle(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
+	mine := mg.View()
+	if mine == nil {
+		return nil, wire.ToRemote(store.ErrUnavailable)
+	}
+	if len(request) == 0 {
+		return mine.Append(nil), nil
+	}
+	v, _, err := ring.ConsumeView(request)
+	if err != nil {
+		return nil, mg.cfg.Malformed(from, err)
+	}
+	if err := mg.adopt(v); err != nil {
+		return nil, &p2p.RemoteError{Code: "other-cluster", Message: err.Error()}
+	}
+	return mg.View().Append(nil), nil
+}
+
+// Exchange merges this node's view with a peer's on both sides.
+func (mg *Manager) Exchange(ctx context.Context, peer p2p.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	var request []byte
+	if v := mg.View(); v != nil {
+		request = v.Append(nil)
+	}
+	reply, err := mg.cfg.Transport.Call(ctx, peer, Protocol, request)
+	if err != nil {
+		return err
+	}
+	v, _, err := ring.ConsumeView(reply)
+	if err != nil {
+		return err
+	}
+	if err := mg.adopt(v); err != nil {
+		return err
+	}
+	mg.doubts.settle(peer)
+	return nil
+}
+
+// Notice compares the digest of a peer's view with this node's. It reports whether the peer is
+// reachable and has another view, so that the caller should arrange an Exchange.
+func (mg *Manager) Notice(peer p2p.NodeID, digest uint64) bool {
+	differs := mg.node.Ring().Digest() != digest && mg.node.Alive(peer)
+	if differs {
+		mg.doubts.note(peer)
+	}
+	return differs
+}
+
+// Diverged reports whether a reachable member is known to have another view.
+func (mg *Manager) Diverged() bool { return mg.doubts.any(mg.node.Alive) }
+
+// doubts has the members that are known to have had a different ring view, until views
+// are exchanged with them.
+type doubts struct {
+	mu    sync.Mutex
+	peers map[p2p.NodeID]bool
+}
+
+func (d *doubts) note(peer p2p.NodeID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.peers == nil {
+		d.peers = map[p2p.NodeID]bool{}
+	}
+	d.peers[peer] = true
+}
+
+func (d *doubts) settle(peer p2p.NodeID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.peers, peer)
+}
+
+// any reports whether one of them can be reached. It removes those that cannot.
+func (d *doubts) any(alive func(p2p.NodeID) bool) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for peer := range d.peers {
+		if alive(peer) {
+			return true
+		}
+		delete(d.peers, peer)
+	}
+	return false
+}

@@ -1,0 +1,49 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"grapevine/p2p"
+	"grapevine/store"
+	"grapevine/store/ring"
+)
+
+// Leads reports whether this node is the first reachable owner of a partition.
+func (s *Store) Leads(p store.Partition) bool {
+	place := s.placement.Load()
+	if place == nil {
+		return false
+	}
+	owners := place.ring.Owners(p)
+	i := slices.IndexFunc(owners, s.alive)
+	return i >= 0 && owners[i] == s.cfg.Self
+}
+
+// steadyAfter is how long catching up may take to begin, once a peer is in reach.
+const steadyAfter = 10 * time.Second
+
+// Steady reports whether all members are in reach, and neither that nor the ring is new.
+func (s *Store) Steady() bool {
+	place := s.placement.Load()
+	if place == nil || time.Since(s.started)-time.Duration(s.shaken.Load()) < steadyAfter {
+		return false
+	}
+	return !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
+}
+
+func (s *Store) shake() { s.shaken.Store(int64(time.Since(s.started))) }
+
+// alive reports whether a node can be reached, directly or through a relay.
+func (s *Store) alive(id p2p.NodeID) bool { return id == s.cfg.Self || s.links.Reachable(id) }
+
+// linked reports whether a node can be reached without a relay. Clients' reads prefer such owners: this node
+// can relay between any two of them, so they all have the same writes within seconds.
+func (s *Store) linked(id p2p.NodeID) bool { return s.alive(id) && s.links.Via(id) == "" }
+
+// needsRoute reports whether a node is a member of the ring, which is worth reaching through a relay even
+// while it is believed dead.
+func (s *Store) needsRoute(id p2p.NodeID) bool {
+	place := s.placement.Load()
+	return place != nil && place.members[id] && !faulty(skipRelay)
+}
