@@ -98,9 +98,9 @@ func (s *Store) runApplier() {
 }
 
 const (
-	// sharedGroup is the usual size of groups above which the applier gathers, and ampleGroup that
+	// sharedGroup is the usual size of groups above which the applier gathers, and largeGroup that
 	// of one for which it does not.
-	sharedGroup, ampleGroup = 3, 128
+	sharedGroup, largeGroup = 3, 128
 	maxYields               = 4
 )
 
@@ -110,7 +110,7 @@ const (
 func (s *Store) gather() {
 	for range maxYields {
 		before := len(s.queue)
-		if before >= ampleGroup {
+		if before >= largeGroup {
 			return
 		}
 		s.cfg.Yield()
@@ -152,10 +152,10 @@ func (s *Store) applyGroup(first work) (size int) {
 	if err != nil && (len(group) > 1 || errors.Is(err, store.ErrBatchTooLarge)) {
 		// One piece may be at fault, or the group may be larger than estimated.
 		for _, w := range group {
-			s.conclude([]work{w}, s.applyAlone(w))
+			s.finishGroup([]work{w}, s.applyAlone(w))
 		}
 	} else {
-		s.conclude(group, err)
+		s.finishGroup(group, err)
 	}
 	s.flushAcks()
 	return len(group)
@@ -191,15 +191,15 @@ func (s *Store) transact(fn func(*txn) error) error {
 	return s.commit(t)
 }
 
-// conclude publishes the committed writes and notifies all waiting callers.
-func (s *Store) conclude(group []work, err error) {
+// finishGroup publishes the committed writes and notifies all waiting callers.
+func (s *Store) finishGroup(group []work, err error) {
 	if errors.Is(err, store.ErrNoSpace) {
-		s.distrustWhatIsMissed(group)
+		s.markMissedWrites(group)
 	} else if err != nil {
 		s.log.Error("commit failed", "error", err, "work", len(group))
 	}
 	if err == nil {
-		s.tellCoordinated(group)
+		s.notifyCoordinated(group)
 		s.publish(group)
 	}
 	for _, w := range group {
@@ -208,10 +208,10 @@ func (s *Store) conclude(group []work, err error) {
 	}
 }
 
-// distrustWhatIsMissed stops reads from partitions whose writes this node could not store
+// markMissedWrites stops reads from partitions whose writes this node could not store
 // because its disk is full. Other owners serve them until there is space and anti-entropy
 // has fetched the missed writes.
-func (s *Store) distrustWhatIsMissed(group []work) {
+func (s *Store) markMissedWrites(group []work) {
 	missed := func(id store.Partition) {
 		if p := s.partitions[id]; p.ready() {
 			p.fallBehind()
@@ -229,8 +229,8 @@ func (s *Store) distrustWhatIsMissed(group []work) {
 	}
 }
 
-// tellCoordinated passes the writes that this node coordinated to Config.Coordinated.
-func (s *Store) tellCoordinated(group []work) {
+// notifyCoordinated passes the writes that this node coordinated to Config.Coordinated.
+func (s *Store) notifyCoordinated(group []work) {
 	if s.cfg.Coordinated == nil {
 		return
 	}
@@ -276,7 +276,7 @@ func (s *Store) commit(t *txn) error {
 		s.tail.add(t.changes)
 		s.lastChange.Store(t.changes[n-1].Seq)
 		s.metrics.applied.Add(float64(n))
-		s.appended.tell(t.changes)
+		s.appended.notify(t.changes)
 		s.applied.broadcast()
 	}
 	return nil

@@ -66,7 +66,7 @@ func TestSmallEditsOfLargeRowsAreApplied(t *testing.T) {
 
 func TestTheApplierGivesWayOnlyWhileThatBringsWork(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ brought, want int }{{0, 1}, {1, maxYields}, {ampleGroup / 2, 2}} {
+	for _, c := range []struct{ brought, want int }{{0, 1}, {1, maxYields}, {largeGroup / 2, 2}} {
 		s, yields := &Store{queue: make(chan queued, queueLen)}, 0
 		s.cfg.Yield = func() {
 			yields++

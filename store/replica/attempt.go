@@ -11,8 +11,8 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// giveUp bounds the time in which a read or write is tried at one owner after another.
-const giveUp = 2 * time.Second
+// retryTime bounds the time in which a read or write is tried at one owner after another.
+const retryTime = 2 * time.Second
 
 // job is a request that any owner of a partition can serve: this node with local, a peer
 // with remote.
@@ -35,23 +35,23 @@ type job[T any] struct {
 
 // run sends the job to the first owner in order that accepts it. It skips owners that
 // cannot be reached, do not serve the partition, or lack the session's writes, and
-// repeats the round until giveUp as the retry budget allows. If no owner is believed
+// repeats the round until retryTime as the retry budget allows. If no owner is believed
 // alive, one round is enough.
 func (j job[T]) run(ctx context.Context) (T, error) {
 	s := j.s
 	if j.preferLocal && s.serves(j.partition) {
-		if out, err := j.askOne(ctx, s.cfg.Self); err == nil || !passOver(err) {
+		if out, err := j.askOne(ctx, s.cfg.Self); err == nil || !retryable(err) {
 			return out, err
 		}
 	}
 	if j.order == nil {
 		j.order = s.orderFor(j.op, j.partition)
 	}
-	deadline := time.Now().Add(giveUp)
+	deadline := time.Now().Add(retryTime)
 	out, err := j.round(ctx)
 	for pause := 5 * time.Millisecond; ; pause *= 2 {
 		over := ctx.Err() != nil || s.ctx.Err() != nil || time.Now().Add(pause).After(deadline)
-		if err == nil || !passOver(err) || over || !s.anyOwner(j.partition) {
+		if err == nil || !retryable(err) || over || !s.anyOwner(j.partition) {
 			return out, err
 		}
 		if !sleep(ctx, pause) {
@@ -66,16 +66,16 @@ func (j job[T]) run(ctx context.Context) (T, error) {
 // round tries each owner once.
 func (j job[T]) round(ctx context.Context) (T, error) {
 	var none T
-	result := errAllAway
+	result := errNoOwnerReachable
 	for rest := j.order; len(rest) > 0; {
 		out, asked, err := j.ask(ctx, rest)
-		if err == nil || !passOver(err) {
+		if err == nil || !retryable(err) {
 			return out, err
 		}
 		switch {
 		case errors.Is(err, store.ErrEarlierBuild), errors.Is(err, store.ErrBehind), errors.Is(err, store.ErrOverloaded), errors.Is(err, store.ErrNoSpace):
 			result = err // more specific than that the owners are away
-		case result == errAllAway && !errors.Is(err, p2p.ErrUnreachable): //nolint:errorlint // this very error
+		case result == errNoOwnerReachable && !errors.Is(err, p2p.ErrUnreachable): //nolint:errorlint // this very error
 			result = store.ErrUnavailable
 		}
 		rest = rest[asked:]
@@ -91,11 +91,11 @@ func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, 
 		return out, 1, err
 	}
 	if j.op == OpWrite {
-		patience := knockFactor * j.s.cfg.Router.HedgeAfter(OpRead)
+		patience := probeFactor * j.s.cfg.Router.HedgeAfter(OpRead)
 		if j.serial {
 			patience = max(patience, serialPatience)
 		}
-		if err = j.s.knock(ctx, nodes[0], j.partition, patience); err == nil {
+		if err = j.s.probe(ctx, nodes[0], j.partition, patience); err == nil {
 			out, err = j.askOne(ctx, nodes[0])
 		}
 		return out, 1, err
@@ -109,10 +109,10 @@ func (j job[T]) ask(ctx context.Context, nodes []p2p.NodeID) (out T, asked int, 
 	return out, 1, err
 }
 
-// knock checks with an empty read that a peer answers, unless it has answered something
+// probe checks with an empty read that a peer answers, unless it has answered something
 // recently. A write that was sent to a stopped peer can neither be withdrawn nor given to
 // another.
-func (s *Store) knock(ctx context.Context, node p2p.NodeID, p store.Partition, patience time.Duration) (err error) {
+func (s *Store) probe(ctx context.Context, node p2p.NodeID, p store.Partition, patience time.Duration) (err error) {
 	if s.cfg.Router.Heard(node) {
 		return nil
 	}
@@ -129,9 +129,9 @@ func (s *Store) knock(ctx context.Context, node p2p.NodeID, p store.Partition, p
 }
 
 const (
-	// knockFactor is the time allowed for the answer to a knock, as a multiple of the
+	// probeFactor is the time allowed for the answer to a probe, as a multiple of the
 	// usual time of a read.
-	knockFactor = 4
+	probeFactor = 4
 	// serialPatience is the least time allowed before a serial write, which should go to
 	// the same coordinator from everywhere. A node may be alive, as others tell the failure
 	// detector, and yet out of reach from here.
@@ -181,7 +181,7 @@ func hedge[T any](ctx context.Context, s *Store, op Op, first, second func(conte
 		select {
 		case a := <-answers:
 			waiting--
-			if waiting == 0 || !passOver(a.err) {
+			if waiting == 0 || !retryable(a.err) {
 				return a.out, both, a.err
 			}
 		case <-patience.C:
@@ -196,12 +196,12 @@ func hedge[T any](ctx context.Context, s *Store, op Op, first, second func(conte
 	}
 }
 
-// errAllAway means that no owner could be reached, so that a hint holder may take the write.
+// errNoOwnerReachable means that no owner could be reached, so that a hint holder may take the write.
 // It does not apply if an owner answers that it does not serve the partition yet.
-var errAllAway = fmt.Errorf("%w: none could be reached", store.ErrUnavailable)
+var errNoOwnerReachable = fmt.Errorf("%w: none could be reached", store.ErrUnavailable)
 
-// passOver reports whether another owner may succeed after this error.
-func passOver(err error) bool {
+// retryable reports whether another owner may succeed after this error.
+func retryable(err error) bool {
 	return isOneOf(err,
 		wire.ErrNotServing, store.ErrBehind, store.ErrUnavailable, store.ErrOverloaded, store.ErrNoSpace,
 		store.ErrEngineClosed, // nothing was applied: the owner is shutting down

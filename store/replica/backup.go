@@ -30,7 +30,7 @@ func (h backupHost) Serves(p store.Partition) bool           { return h.serves(p
 func (h backupHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
 
 func (h backupHost) FetchQuorum(ctx context.Context, p store.Partition) error {
-	return h.consult(ctx, p, false)
+	return h.fetchQuorum(ctx, p, false)
 }
 
 func (h backupHost) Rows(p store.Partition, visit func(store.Entry) error) error {
@@ -82,7 +82,7 @@ func (h backupHost) handleRestore(ctx context.Context, _ p2p.NodeID, request bac
 }
 
 func (h backupHost) Prepare(ctx context.Context, p store.Partition) error {
-	if err := h.meet(ctx, p, wire.Demand{Quorum: true}); err != nil {
+	if err := h.awaitDemand(ctx, p, wire.Demand{Quorum: true}); err != nil {
 		return err
 	}
 	return h.awaitProof(ctx, p)

@@ -26,11 +26,11 @@ func encodeBundle(queue []envelope) (bundle []byte, n int) {
 	}
 	bundle = append(make([]byte, 0, size), bundlePatient)
 	for _, e := range queue[:n] {
-		if e.of == nil {
+		if e.delivery == nil {
 			bundle = append(binary.AppendUvarint(bundle, uint64(len(e.message))), e.message...)
 			continue
 		}
-		if e.of.awaited() {
+		if e.delivery.awaited() {
 			bundle[0] = bundleAwaited
 		}
 		rest := e.message[2+int(e.message[1]):]

@@ -209,7 +209,7 @@ func (b *batch) append(out []byte) []byte {
 // decodeBatch decodes a whole message. The batch aliases it.
 func decodeBatch(b []byte, partitionOf func(store.Slot) store.Partition) (*batch, error) {
 	if len(b) > 0 && b[0] > packedBatch {
-		return nil, errLater
+		return nil, errNewerVersion
 	}
 	if len(b) < 2 || b[0] < plainBatch || len(b) < 2+int(b[1])+16 {
 		return nil, wire.ErrMalformed

@@ -9,11 +9,11 @@
 //	applier.go      one goroutine merges queued work (work.go) and commits it in one sync
 //	txn.go          applies work to a snapshot and an overlay; gives a write its dot
 //	outbox.go       publishes batches to the owners and counts their acknowledgements
-//	courier.go      sends each peer its batches and acknowledgements, in bundles (bundle.go)
+//	sender.go       sends each peer its batches and acknowledgements, in bundles (bundle.go)
 //	pusher.go       sends batches directly if acknowledgements are late
 //	inbox.go        applies the batches of other owners and acknowledges them
 //	sync.go         compares version vectors and fetches exactly the missing dots
-//	trust.go        decides when a partition may be read here
+//	catchup.go      decides when a partition may be read here
 //	pause.go        stops reads after the process was paused
 //	membership.go   maintains the ring view; joins the ring
 //	stability.go    moves dots that all owners have out of the log

@@ -24,7 +24,7 @@ func (s *Store) dropProved(ids []store.Partition) error {
 		if proofs[id] == nil {
 			continue
 		}
-		w := &dropping{partition: id, proved: proofs[id], done: make(chan error, 1)}
+		w := &dropWork{partition: id, proved: proofs[id], done: make(chan error, 1)}
 		if err := s.do(s.ctx, w); err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 	asked := map[p2p.NodeID][]store.Partition{}
 	for _, id := range ids {
 		owners := s.placement.Load().sets[id].owners
-		hopeless := func(o p2p.NodeID) bool { return s.partitions[id].owes(o) || !s.alive(o) } // by what is known already
+		hopeless := func(o p2p.NodeID) bool { return s.partitions[id].peerMayLack(o) || !s.alive(o) } // by what is known already
 		if len(owners) == 0 || slices.ContainsFunc(owners, hopeless) {
 			continue
 		}
@@ -67,19 +67,19 @@ func (s *Store) proofs(ids []store.Partition) (map[store.Partition]*causal.Vecto
 	return proved, nil
 }
 
-// dropping is the work of ending a copy. One commit discards the vector together with the
+// dropWork is the work of ending a copy. One commit discards the vector together with the
 // rows: a vector without its rows would tell others that the rows were removed.
-type dropping struct {
+type dropWork struct {
 	partition store.Partition
 	proved    *causal.Vector
 	done      chan error
 }
 
-func (w *dropping) size() int64      { return 0 }
-func (w *dropping) finish(err error) { w.done <- err }
-func (w *dropping) wait() error      { return <-w.done }
+func (w *dropWork) size() int64      { return 0 }
+func (w *dropWork) finish(err error) { w.done <- err }
+func (w *dropWork) wait() error      { return <-w.done }
 
-func (w *dropping) add(t *txn) error {
+func (w *dropWork) add(t *txn) error {
 	p := t.s.partitions[w.partition]
 	ctx := t.context(w.partition)
 	if t.s.stores(w.partition) || !ctx.adding.Empty() || !w.proved.Covers(ctx.applied) {
@@ -92,7 +92,7 @@ func (w *dropping) add(t *txn) error {
 	}
 	t.part(w.partition).record = rec
 	t.then = append(t.then, func() {
-		p.vanish()
+		p.reset()
 		t.s.metrics.dropped.Inc()
 	})
 	return nil
@@ -108,7 +108,7 @@ func lastOf(d causal.Dot, r causal.Replica) uint64 {
 // finishDrop deletes the entries of a dropped copy.
 func (s *Store) finishDrop(ctx context.Context, id store.Partition) error {
 	for s.partitions[id].record().dropping {
-		if err := s.do(ctx, &sweeping{partition: id, done: make(chan error, 1)}); err != nil {
+		if err := s.do(ctx, &sweepWork{partition: id, done: make(chan error, 1)}); err != nil {
 			return err
 		}
 	}
@@ -119,17 +119,17 @@ func (s *Store) finishDrop(ctx context.Context, id store.Partition) error {
 // sweepChunk bounds the entries that one commit deletes.
 const sweepChunk = 1024
 
-// sweeping is the work of deleting some entries of a dropped copy.
-type sweeping struct {
+// sweepWork is the work of deleting some entries of a dropped copy.
+type sweepWork struct {
 	partition store.Partition
 	done      chan error
 }
 
-func (w *sweeping) size() int64      { return 0 }
-func (w *sweeping) finish(err error) { w.done <- err }
-func (w *sweeping) wait() error      { return <-w.done }
+func (w *sweepWork) size() int64      { return 0 }
+func (w *sweepWork) finish(err error) { w.done <- err }
+func (w *sweepWork) wait() error      { return <-w.done }
 
-func (w *sweeping) add(t *txn) error {
+func (w *sweepWork) add(t *txn) error {
 	if !t.peek(w.partition).dropping {
 		return nil
 	}

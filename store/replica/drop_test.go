@@ -43,9 +43,9 @@ func putOf(k store.Key) store.Write {
 	return store.Write{Mutations: []store.Mutation{{Key: k, Op: store.Put, Value: []byte("v")}}}
 }
 
-// forgo drops the copy of hinted's partition.
-func (s *Store) forgo(t *testing.T) {
-	w := &dropping{partition: 0, proved: s.partitions[0].snapshot(), done: make(chan error, 1)}
+// dropCopy drops the copy of hinted's partition.
+func (s *Store) dropCopy(t *testing.T) {
+	w := &dropWork{partition: 0, proved: s.partitions[0].snapshot(), done: make(chan error, 1)}
 	if err := s.do(context.Background(), w); err != nil || !s.partitions[0].record().dropping {
 		t.Fatalf("not dropped: %v", err)
 	}
@@ -59,7 +59,7 @@ func TestACopyThatIsDroppedWhileItIsReadIsNotTakenForEmpty(t *testing.T) {
 		}
 		dot := s.partitions[0].snapshot()
 		drop := func() {
-			s.forgo(t)
+			s.dropCopy(t)
 			if err := s.finishDrop(ctx, 0); err != nil {
 				t.Error(err)
 			}
@@ -87,8 +87,8 @@ func TestAHintThatComesWithTheLastOfADropIsKeptWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 		used := s.partitions[0].used(s.Replica())
-		s.forgo(t)
-		sweep := &sweeping{partition: 0, done: make(chan error, 1)}
+		s.dropCopy(t)
+		sweep := &sweepWork{partition: 0, done: make(chan error, 1)}
 		hint := newLocalWrite(0, putOf(hinted), 1)
 		hint.asHint = true
 		both := together{sweep, hint}
@@ -112,7 +112,7 @@ func TestAHintThatComesWithTheLastOfADropIsKeptWhole(t *testing.T) {
 
 // together is work that is applied in one transaction.
 type together struct {
-	sweep *sweeping
+	sweep *sweepWork
 	hint  *localWrite
 }
 

@@ -59,7 +59,7 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 	defer p.fetching.Unlock()
 	transfer := p.beginTransfer(peer, time.Now())
 	defer p.endTransfer()
-	_, trusts := p.context()
+	_, generation := p.context()
 	var last pageDot // of the previous page
 	for {
 		missing, skip := p.missing(theirs), 0
@@ -67,7 +67,7 @@ func (s *Store) fetch(ctx context.Context, peer p2p.NodeID, id store.Partition, 
 			return nil
 		}
 		if last.rest > 0 {
-			if !p.isStill(trusts) {
+			if !p.hasGeneration(generation) {
 				return wire.ErrNotServing // the rows of the earlier pages may have been dropped
 			}
 			missing, skip = causal.NewVector(), len(last.touched)-last.rest
@@ -213,7 +213,7 @@ func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchReques
 	if !p.record().base.Intersect(wanted).Empty() && !faulty(skipStability) {
 		return fetchReply{Pruned: true}, nil
 	}
-	mine, trusts := p.context()
+	mine, generation := p.context()
 	b := pageBuilder{partition: request.Partition, mine: mine, splits: request.Partial, skip: request.Skip, sent: map[store.Key]bool{}}
 	b.reply.Context = b.mine.Append(nil)
 	err = s.engine.View(func(snapshot store.Snapshot) error {
@@ -229,7 +229,7 @@ func (s *Store) handleFetch(_ context.Context, _ p2p.NodeID, request fetchReques
 		}
 		return nil
 	})
-	if err == nil && !p.isStill(trusts) {
+	if err == nil && !p.hasGeneration(generation) {
 		err = wire.ErrNotServing
 	}
 	return b.reply, err

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	offences    = 16               // malformed messages that a peer may send ...
-	offenceLife = 10 * time.Second // ... within this time, before
-	penalty     = 30 * time.Second // it is ignored for this time
+	maxMalformed    = 16               // malformed messages that a peer may send ...
+	malformedWindow = 10 * time.Second // ... within this time, before
+	banTime         = 30 * time.Second // it is ignored for this time
 	// maxOffenders bounds the number of recorded peers. A peer that knows the cluster
 	// secret can use any number of names. If there are too many, all records are cleared.
 	maxOffenders = 1024
@@ -32,23 +32,23 @@ type offender struct {
 	until time.Time // its messages are ignored until then
 }
 
-// shuns reports whether a peer is being ignored.
-func (g *guard) shuns(peer p2p.NodeID, now time.Time) bool {
+// isBanned reports whether a peer is being ignored.
+func (g *guard) isBanned(peer p2p.NodeID, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	o := g.peers[peer]
 	return o != nil && now.Before(o.until)
 }
 
-// offend records a malformed message and reports whether the peer is ignored from now on.
-func (g *guard) offend(peer p2p.NodeID, now time.Time) bool {
+// recordMalformed records a malformed message and reports whether the peer is ignored from now on.
+func (g *guard) recordMalformed(peer p2p.NodeID, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.peers == nil {
 		g.peers = map[p2p.NodeID]*offender{}
 	}
 	o := g.peers[peer]
-	if o == nil || now.Sub(o.since) > offenceLife {
+	if o == nil || now.Sub(o.since) > malformedWindow {
 		if len(g.peers) >= maxOffenders {
 			clear(g.peers)
 		}
@@ -56,48 +56,48 @@ func (g *guard) offend(peer p2p.NodeID, now time.Time) bool {
 		g.peers[peer] = o
 	}
 	o.count++
-	if o.count < offences {
+	if o.count < maxMalformed {
 		return false
 	}
-	o.until = now.Add(penalty)
-	return o.count == offences
+	o.until = now.Add(banTime)
+	return o.count == maxMalformed
 }
 
-// errShunned is the answer to a peer that is being ignored.
-var errShunned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed messages; temporarily ignoring this peer"}
+// errBanned is the answer to a peer that is being ignored.
+var errBanned = &p2p.RemoteError{Code: "shunned", Message: "too many malformed messages; temporarily ignoring this peer"}
 
 // guarded refuses the requests of ignored peers without decoding them.
 func (s *Store) guarded(h p2p.Handler) p2p.Handler {
 	return func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		if s.guard.shuns(from, time.Now()) {
+		if s.guard.isBanned(from, time.Now()) {
 			s.metrics.shunned.Inc()
-			return nil, errShunned
+			return nil, errBanned
 		}
 		return h(ctx, from, request)
 	}
 }
 
-// errLater is returned for a batch in a later version of its encoding.
-var errLater = errors.New("replica: batch uses a newer encoding")
+// errNewerVersion is returned for a batch in a later version of its encoding.
+var errNewerVersion = errors.New("replica: batch uses a newer encoding")
 
-// laterInterval is the minimum time between warnings about later versions.
-const laterInterval = time.Minute
+// newerWarningInterval is the minimum time between warnings about later versions.
+const newerWarningInterval = time.Minute
 
 // malformed counts an undecodable message against its sender and returns the error for
 // the reply. A message of a later version does not count: anti-entropy fetches the writes
 // of such a batch.
 func (s *Store) malformed(from p2p.NodeID, err error) error {
-	if errors.Is(err, errLater) || errors.Is(err, ring.ErrLater) {
-		s.seldom.Do(func() {
+	if errors.Is(err, errNewerVersion) || errors.Is(err, ring.ErrLater) {
+		s.newerWarning.Do(func() {
 			s.log.Warn("a peer runs a newer version and sent a message that this node cannot read; finish the upgrade",
 				"peer", from.Short(), "error", err)
 		})
 		return &p2p.RemoteError{Code: "later", Message: err.Error()}
 	}
 	s.metrics.malformed.Inc()
-	if s.guard.offend(from, time.Now()) {
+	if s.guard.recordMalformed(from, time.Now()) {
 		s.log.Warn("a peer keeps sending malformed messages; ignoring it temporarily",
-			"peer", from.Short(), "for", penalty, "error", err)
+			"peer", from.Short(), "for", banTime, "error", err)
 	}
 	return &p2p.RemoteError{Code: "malformed", Message: err.Error()}
 }

@@ -30,7 +30,7 @@ func (h memberHost) HandedOver() bool {
 			continue
 		}
 		owners := slices.DeleteFunc(slices.Clone(place.sets[i].owners), func(o p2p.NodeID) bool { return !h.alive(o) })
-		if place.hold[i] || len(owners) == 0 || slices.ContainsFunc(owners, p.owes) {
+		if place.hold[i] || len(owners) == 0 || slices.ContainsFunc(owners, p.peerMayLack) {
 			return false // known already, without a request
 		}
 		for _, o := range owners {

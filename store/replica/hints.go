@@ -41,7 +41,7 @@ func (s *Store) asHint(ctx context.Context, p store.Partition, w store.Write, si
 		return store.Receipt{}, err
 	}
 	local := newLocalWrite(p, w, size)
-	local.asHint, local.blind = true, !s.sees(p, needs)
+	local.asHint, local.lacksSession = true, !s.hasSessionWrites(p, needs)
 	if err := s.submit(ctx, local); err != nil {
 		return store.Receipt{}, err
 	}
@@ -72,13 +72,13 @@ type holderState uint8
 
 const (
 	asked holderState = iota
-	keeps
+	holding
 	refused
 )
 
-// enlist asks more nodes to hold a delivery while owners are away, so that a write gets
+// requestHintHolders asks more nodes to hold a delivery while owners are away, so that a write gets
 // the requested number of copies. It reports whether it asked any new node.
-func (s *Store) enlist(d *delivery, missing int) bool {
+func (s *Store) requestHintHolders(d *delivery, missing int) bool {
 	chosen := s.chooseHintHolders(d, missing)
 	for _, peer := range chosen {
 		s.spawn(func() { s.askToHold(d, peer) })
@@ -124,7 +124,7 @@ func (s *Store) askToHold(d *delivery, peer p2p.NodeID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err == nil {
-		d.hintHolders[peer] = keeps
+		d.hintHolders[peer] = holding
 	} else {
 		d.hintHolders[peer] = refused
 		s.log.Debug("a peer did not store a hint", "peer", peer.Short(), "error", err)

@@ -47,7 +47,7 @@ const ackMark = 0
 
 // receiveBatch applies a batch that came by gossip.
 func (s *Store) receiveBatch(from p2p.NodeID, message []byte) {
-	if s.guard.shuns(from, time.Now()) {
+	if s.guard.isBanned(from, time.Now()) {
 		s.metrics.shunned.Inc()
 		return
 	}
@@ -147,9 +147,9 @@ func (s *Store) handleAck(_ context.Context, from p2p.NodeID, message []byte) ([
 		return nil, s.malformed(from, wire.ErrMalformed)
 	}
 	now, lags := time.Now(), message[0] == ackLagging
-	s.couriers.heard(from, now)
+	s.senders.heard(from, now)
 	if len(message) == 1 {
-		s.couriers.flush(from)
+		s.senders.flush(from)
 	}
 	for message = message[1:]; len(message) > 0; message = message[8:] {
 		s.outbox.acked(binary.BigEndian.Uint64(message), from, lags, now, s.alive)

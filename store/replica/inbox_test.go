@@ -35,7 +35,7 @@ func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sent := make(chan []byte, 10)
 		s := &Store{links: relay.New(relay.Config{Transport: halfReachable{dark: "dark", sent: sent}}), log: slog.New(slog.DiscardHandler)}
-		s.acks, s.couriers = acks{}, newCouriers()
+		s.acks, s.senders = acks{}, newSenders()
 		s.ctx, s.cancel = context.WithCancel(t.Context())
 		for number := range uint64(3) {
 			s.acks.add(ackTo{peer: "dark"}, number)
@@ -46,7 +46,7 @@ func TestACoordinatorThatCannotBeReachedHoldsNobodyUp(t *testing.T) {
 				t.Errorf("acknowledgement %d is another", number)
 			}
 		}
-		if waiting := len(s.couriers.queues["dark"].queue); waiting != 2 {
+		if waiting := len(s.senders.queues["dark"].queue); waiting != 2 {
 			t.Errorf("%d messages wait for the other, want what came while the first was under way", waiting)
 		}
 		s.cancel()

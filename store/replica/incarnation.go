@@ -116,15 +116,15 @@ func (t *txn) renew() {
 	})
 }
 
-// renewal is the work of changing to a new incarnation.
-type renewal struct {
+// incarnationWork is the work of changing to a new incarnation.
+type incarnationWork struct {
 	of   causal.Replica
 	done chan error
 }
 
-func (w *renewal) size() int64      { return 0 }
-func (w *renewal) finish(err error) { w.done <- err }
-func (w *renewal) add(t *txn) error {
+func (w *incarnationWork) size() int64      { return 0 }
+func (w *incarnationWork) finish(err error) { w.done <- err }
+func (w *incarnationWork) add(t *txn) error {
 	if t.identity.replica == w.of {
 		t.renew()
 	}
@@ -139,7 +139,7 @@ func (s *Store) rolledBack(of causal.Replica, peer p2p.NodeID, p store.Partition
 		return
 	}
 	s.log.Warn("this disk is missing writes that a peer has seen from it: it was restored or copied", "peer", peer.Short(), "partition", p)
-	w := &renewal{of: of, done: make(chan error, 1)}
+	w := &incarnationWork{of: of, done: make(chan error, 1)}
 	if err := s.submit(s.ctx, w); err != nil {
 		return // closing
 	}
@@ -240,30 +240,30 @@ func (s *Store) runProof() {
 // reports whether all other members have confirmed it. Without other members nobody can:
 // the disk may date from before they joined.
 func (s *Store) askForProof(r causal.Replica, asked map[p2p.NodeID]bool) bool {
-	silent, dead, favour := 0, 0, 0
+	silent, dead, confirmed := 0, 0, 0
 	for _, m := range s.placement.Load().ring.View().Members() {
 		switch {
 		case m.Node == s.cfg.Self || m.State == ring.Gone:
 		case asked[m.Node]:
-			favour++
+			confirmed++
 		case !s.alive(m.Node):
 			dead++
-		case s.vouches(r, m.Node):
+		case s.confirmsIdentity(r, m.Node):
 			asked[m.Node] = true
-			favour++
+			confirmed++
 		default:
 			silent++
 		}
 	}
-	s.awaitingProof.Store(silent > 0 && time.Since(s.started) < patience)
-	return silent == 0 && dead == 0 && favour > 0
+	s.awaitingProof.Store(silent > 0 && time.Since(s.started) < silenceTimeout)
+	return silent == 0 && dead == 0 && confirmed > 0
 }
 
-// vouches asks one member to confirm the identity. If the member has another ring view,
+// confirmsIdentity asks one member to confirm the identity. If the member has another ring view,
 // it may know of members that this node does not know, so the views are exchanged and the
 // member is asked again.
-func (s *Store) vouches(r causal.Replica, peer p2p.NodeID) bool {
-	ctx, cancel := context.WithTimeout(s.ctx, helloWait)
+func (s *Store) confirmsIdentity(r causal.Replica, peer p2p.NodeID) bool {
+	ctx, cancel := context.WithTimeout(s.ctx, digestTimeout)
 	defer cancel()
 	var reply seenReply
 	request := seenRequest{Replica: r, Ring: s.placement.Load().ring.Digest()}

@@ -83,7 +83,7 @@ func worse(a, b error) error {
 	if errors.Is(a, store.ErrBehind) {
 		return a
 	}
-	if passOver(b) && !errors.Is(b, store.ErrBehind) {
+	if retryable(b) && !errors.Is(b, store.ErrBehind) {
 		return store.ErrUnavailable
 	}
 	return b
@@ -177,7 +177,7 @@ func (s *Store) scanIndexAt(ctx context.Context, sh *share, r store.IndexRange) 
 	if sh.node != s.cfg.Self {
 		return s.scanIndexRemote(ctx, sh, r)
 	}
-	if err := s.meetAll(ctx, sh.needs); err != nil {
+	if err := s.awaitDemands(ctx, sh.needs); err != nil {
 		return nil, err
 	}
 	return s.scanIndexLocal(r, sh.wanted)

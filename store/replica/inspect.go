@@ -57,14 +57,14 @@ func (h inspectHost) State(id store.Partition) inspect.State {
 	defer p.mu.Unlock()
 	return inspect.State{
 		Stored: h.stores(id), Ready: p.ready(), Complete: p.rec.complete, Dropping: p.rec.dropping, HintBytes: p.rec.hinted,
-		Writes: p.vector.Len(), Rows: p.tally.rows, Bytes: p.tally.bytes, Marks: p.tally.marks, Log: p.tally.logged,
+		Writes: p.vector.Len(), Rows: p.stats.rows, Bytes: p.stats.bytes, Marks: p.stats.marks, Log: p.stats.logged,
 		Transfer: p.transfer,
 	}
 }
 
 func (h inspectHost) Lagging(p store.Partition) (peers []p2p.NodeID) {
 	for _, peer := range h.placement.Load().sets[p].peers {
-		if h.partitions[p].owes(peer) {
+		if h.partitions[p].peerMayLack(peer) {
 			peers = append(peers, peer)
 		}
 	}

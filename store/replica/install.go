@@ -40,13 +40,13 @@ func (s *Store) install(v *ring.View) error {
 		}
 	} else {
 		s.forgetDisks(previous.ring.View(), v)
-		s.loseTrust(previous, next)
+		s.resetNewCopies(previous, next)
 	}
 	s.placement.Store(next)
 	if err := s.topics.follow(next); err != nil {
 		return fmt.Errorf("topics: %w", err)
 	}
-	s.shake()
+	s.noteTopologyChange()
 	s.outbox.recheck()
 	s.ringChanged.raise()
 	if previous == nil {
@@ -56,8 +56,8 @@ func (s *Store) install(v *ring.View) error {
 	return nil
 }
 
-// loseTrust stops reads from partitions that this node did not store until now.
-func (s *Store) loseTrust(previous, next *placement) {
+// resetNewCopies stops reads from partitions that this node did not store until now.
+func (s *Store) resetNewCopies(previous, next *placement) {
 	for i, p := range s.partitions {
 		if next.hold[i] && !previous.hold[i] {
 			p.fallBehind()

@@ -25,7 +25,7 @@ func TestADeletionReachesAnOwnerThatIsCutOffFromTheOthersThroughOtherNodes(t *te
 	for name, fail := range linkFailures {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+			subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 				fail(c.net, owners[0], owners[1])
 				fail(c.net, owners[0], owners[2])
 				ctx, _ := session(1, "")
@@ -35,7 +35,7 @@ func TestADeletionReachesAnOwnerThatIsCutOffFromTheOthersThroughOtherNodes(t *te
 					time.Sleep(250 * time.Millisecond)
 				}
 				for _, n := range c.running() {
-					keeper{c, n.id}.shows("", k, "")
+					cacheReader{c, n.id}.shows("", k, "")
 				}
 			})
 		})
@@ -47,7 +47,7 @@ func TestWritesToAllOwnersAreQuickAndCompleteWhileALinkIsCut(t *testing.T) {
 	for name, fail := range linkFailures {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+			subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 				fail(c.net, owners[0], owners[1])
 				time.Sleep(10 * time.Second)
 				for i := range 60 {
@@ -57,7 +57,7 @@ func TestWritesToAllOwnersAreQuickAndCompleteWhileALinkIsCut(t *testing.T) {
 						t.Fatalf("write %d took %v", i, time.Since(began))
 					}
 					for _, node := range append(owners, cache.node) {
-						keeper{c, node}.shows("", k, strconv.Itoa(i))
+						cacheReader{c, node}.shows("", k, strconv.Itoa(i))
 					}
 					time.Sleep(700 * time.Millisecond)
 				}
@@ -97,7 +97,7 @@ func TestTheLastWritesOfACrashedCoordinatorReachTheOtherOwnersWithinSeconds(t *t
 				c.write(c.t.Context(), id(n), remove(k))
 				c.crash(id(n))
 				time.Sleep(2500 * time.Millisecond)
-				keeper{c, others[0]}.shows("", k, "")
+				cacheReader{c, others[0]}.shows("", k, "")
 				c.net.Heal()
 				c.start(id(n))
 				c.settle()
@@ -112,7 +112,7 @@ func TestAnOwnerThatWasPausedCatchesUpBeforeItServes(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(c *cluster) {
 		k, owners, _ := c.away()
-		paused := keeper{c, owners[0]}
+		paused := cacheReader{c, owners[0]}
 		c.write(everywhere(), owners[1], put(k, "v"))
 		paused.keeps("", k, "v")
 		c.net.Pause(paused.node)
@@ -150,7 +150,7 @@ func TestAnOwnerWithAFullDiskStopsServingWhatItCannotCatchUpWith(t *testing.T) {
 		c.nodes[id(2)].db.Fill(true)
 		c.net.Heal()
 		time.Sleep(time.Second)
-		keeper{c, id(2)}.shows("", k, "")
+		cacheReader{c, id(2)}.shows("", k, "")
 	})
 }
 

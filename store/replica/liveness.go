@@ -26,13 +26,13 @@ const steadyAfter = 10 * time.Second
 // Steady reports whether all members are in reach, and neither that nor the ring is new.
 func (s *Store) Steady() bool {
 	place := s.placement.Load()
-	if place == nil || time.Since(s.started)-time.Duration(s.shaken.Load()) < steadyAfter {
+	if place == nil || time.Since(s.started)-time.Duration(s.topologyChanged.Load()) < steadyAfter {
 		return false
 	}
 	return !slices.ContainsFunc(place.ring.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
 }
 
-func (s *Store) shake() { s.shaken.Store(int64(time.Since(s.started))) }
+func (s *Store) noteTopologyChange() { s.topologyChanged.Store(int64(time.Since(s.started))) }
 
 // alive reports whether a node can be reached, directly or through a relay.
 func (s *Store) alive(id p2p.NodeID) bool { return id == s.cfg.Self || s.links.Reachable(id) }

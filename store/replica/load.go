@@ -63,7 +63,7 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 		if p := partitions[id]; !p.rec.dropping {
 			p.vector.Add(d)
 			p.ending.AddRange(d.Replica, causal.Range{First: 1, Last: d.Seq})
-			p.tally.logged++
+			p.stats.logged++
 		}
 		return nil
 	})
@@ -71,14 +71,14 @@ func loadLog(snapshot store.Snapshot, _ *placement, partitions []*partition) err
 
 // loadRows counts the rows, and finds their highest stamps.
 func (s *Store) loadRows(snapshot store.Snapshot, pl *placement, partitions []*partition) error {
-	s.young.horizon = make([]uint64, len(partitions))
+	s.keyFilter.horizon = make([]uint64, len(partitions))
 	return scanAll(snapshot, spaceData, func(key, value []byte) error {
 		k, err := parseDataKey(key)
 		if err != nil {
 			return err
 		}
 		id := pl.ring.PartitionOf(k.Slot)
-		s.young.horizon[id] = max(s.young.horizon[id], s.cfg.Stamp(k))
+		s.keyFilter.horizon[id] = max(s.keyFilter.horizon[id], s.cfg.Stamp(k))
 		p := partitions[id]
 		if p.rec.dropping {
 			return nil
@@ -87,7 +87,7 @@ func (s *Store) loadRows(snapshot store.Snapshot, pl *placement, partitions []*p
 		if err != nil {
 			return fmt.Errorf("row %x: %w", key, err)
 		}
-		p.tally.add(tally{rows: 1, marks: one(len(row.Removed) > 0), bytes: int64(len(key) + len(value))})
+		p.stats.add(stats{rows: 1, marks: one(len(row.Removed) > 0), bytes: int64(len(key) + len(value))})
 		return nil
 	})
 }

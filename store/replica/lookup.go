@@ -19,18 +19,18 @@ type lookup struct {
 	Counted []wire.Span            `cbor:"4,keyasint,omitempty"`
 }
 
-// found answers a lookup.
-type found struct {
+// lookupReply answers a lookup.
+type lookupReply struct {
 	Rows   []byte `cbor:"1,keyasint,omitempty"` // one after another
 	Counts []int  `cbor:"2,keyasint,omitempty"`
 }
 
-func (s *Store) getThere(ctx context.Context, node p2p.NodeID, request lookup, ks []store.Key) ([]crdt.Row, error) {
+func (s *Store) lookupRows(ctx context.Context, node p2p.NodeID, request lookup, ks []store.Key) ([]crdt.Row, error) {
 	if len(ks) > wire.MaxRead {
 		return nil, wire.ErrTooMuch
 	}
 	request.Keys = wire.Packed().AppendAll(make([]byte, 0, 32*len(ks)), ks)
-	var reply found
+	var reply lookupReply
 	err := s.attempt(ctx, node, protoLookup, request, &reply)
 	rows := make([]crdt.Row, len(ks))
 	for i := 0; i < len(rows) && err == nil; i++ {
@@ -39,7 +39,7 @@ func (s *Store) getThere(ctx context.Context, node p2p.NodeID, request lookup, k
 	return rows, err
 }
 
-func (s *Store) countThere(ctx context.Context, node p2p.NodeID, request lookup, rs []store.Range) ([]int, error) {
+func (s *Store) lookupCounts(ctx context.Context, node p2p.NodeID, request lookup, rs []store.Range) ([]int, error) {
 	if len(rs) > wire.MaxRead {
 		return nil, wire.ErrTooMuch
 	}
@@ -47,7 +47,7 @@ func (s *Store) countThere(ctx context.Context, node p2p.NodeID, request lookup,
 	for i, r := range rs {
 		request.Counted[i] = wire.SpanOf(r)
 	}
-	var reply found
+	var reply lookupReply
 	err := s.attempt(ctx, node, protoLookup, request, &reply)
 	if err == nil && len(reply.Counts) != len(rs) {
 		return nil, wire.ErrMalformed
@@ -55,10 +55,10 @@ func (s *Store) countThere(ctx context.Context, node p2p.NodeID, request lookup,
 	return reply.Counts, err
 }
 
-func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request lookup) (reply found, err error) {
+func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request lookup) (reply lookupReply, err error) {
 	ks, rs, err := request.queries()
 	if err != nil {
-		return found{}, err
+		return lookupReply{}, err
 	}
 	defer func(began time.Time) { s.traceServed(ctx, "read", request.ID, from, began, err) }(time.Now())
 	served := func() bool {
@@ -66,10 +66,10 @@ func (s *Store) handleLookup(ctx context.Context, from p2p.NodeID, request looku
 			!slices.ContainsFunc(rs, func(r store.Range) bool { return !s.serves(s.partitionOf(r.Slot)) })
 	}
 	if !served() {
-		return found{}, wire.ErrNotServing
+		return lookupReply{}, wire.ErrNotServing
 	}
-	if err := s.meetAll(ctx, request.Needs); err != nil {
-		return found{}, err
+	if err := s.awaitDemands(ctx, request.Needs); err != nil {
+		return lookupReply{}, err
 	}
 	if len(rs) > 0 {
 		reply.Counts, err = s.countLocal(rs)

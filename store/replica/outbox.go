@@ -97,7 +97,7 @@ func (d *delivery) copies(alive func(p2p.NodeID) bool, ownersOnly bool) (have, p
 	for peer, state := range d.hintHolders {
 		switch {
 		case ownersOnly:
-		case state == keeps:
+		case state == holding:
 			have++
 			possible++
 		case state == asked && alive(peer):
@@ -114,7 +114,7 @@ func (d *delivery) ack(from p2p.NodeID, counts bool) (first bool) {
 	first = len(d.acked) == 0
 	if i := slices.Index(d.topic.owners, from); counts && i >= 0 && !d.copied && d.urgency != background {
 		d.copied = true
-		d.topic.quickest.Store(&d.topic.owners[i])
+		d.topic.fastest.Store(&d.topic.owners[i])
 	}
 	d.acked[from] = d.acked[from] || counts
 	d.wake()
@@ -167,7 +167,7 @@ type outbox struct {
 	bytes   int
 	encoded []byte        // where seal works
 	latency time.Duration // smoothed time to an acknowledgement
-	eased   chan struct{} // closed and replaced when fewer bytes may be in flight
+	freed   chan struct{} // closed and replaced when fewer bytes may be in flight
 	kick    chan struct{} // wakes the pusher
 	pushing map[p2p.NodeID]bool
 }
@@ -175,12 +175,12 @@ type outbox struct {
 func newOutbox(first uint64) *outbox {
 	return &outbox{
 		pending: map[uint64]*delivery{}, open: map[*ownerSet]*delivery{}, next: first, latency: 10 * time.Millisecond,
-		eased: make(chan struct{}), kick: make(chan struct{}, 1), pushing: map[p2p.NodeID]bool{},
+		freed: make(chan struct{}), kick: make(chan struct{}, 1), pushing: map[p2p.NodeID]bool{},
 	}
 }
 
 // add adds the delta of a write to the open delivery of an owner set. If there is none with space, it
-// creates one and returns isNew, and the caller must see that it is spread.
+// creates one and returns isNew, and the caller must see that it is dispatched.
 func (o *outbox) add(set *ownerSet, l *localWrite, start func() batch) (d *delivery, isNew bool) {
 	size := int(l.bytes)
 	o.mu.Lock()
@@ -230,13 +230,13 @@ func (o *outbox) dropLocked(d *delivery) {
 	}
 	delete(o.pending, d.batch.number)
 	o.bytes -= d.size
-	o.ease()
+	o.signalFreed()
 }
 
-// ease wakes those that wait for the window. The caller holds mu.
-func (o *outbox) ease() {
-	close(o.eased)
-	o.eased = make(chan struct{})
+// signalFreed wakes those that wait for the window. The caller holds mu.
+func (o *outbox) signalFreed() {
+	close(o.freed)
+	o.freed = make(chan struct{})
 }
 
 // acked records a peer's acknowledgement. The copy counts unless the peer lags. If all
@@ -256,7 +256,7 @@ func (o *outbox) acked(number uint64, from p2p.NodeID, lags bool, now time.Time,
 	if done {
 		o.dropLocked(d)
 	} else if first {
-		o.ease()
+		o.signalFreed()
 	}
 }
 
@@ -303,7 +303,7 @@ func (o *outbox) waitWindow(ctx context.Context) {
 	var deadline <-chan time.Time
 	for {
 		o.mu.Lock()
-		full, eased := o.bytes > window && o.recent(time.Now()) > window, o.eased
+		full, freed := o.bytes > window && o.recent(time.Now()) > window, o.freed
 		o.mu.Unlock()
 		if !full {
 			return
@@ -312,7 +312,7 @@ func (o *outbox) waitWindow(ctx context.Context) {
 			deadline = time.After(windowWait)
 		}
 		select {
-		case <-eased:
+		case <-freed:
 		case <-deadline:
 			return
 		case <-ctx.Done():
@@ -333,14 +333,14 @@ func (o *outbox) recent(now time.Time) (bytes int) {
 	return bytes
 }
 
-// roomy reports whether the window is surely open.
-func (o *outbox) roomy() bool {
+// hasRoom reports whether the window is surely open.
+func (o *outbox) hasRoom() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.bytes <= window
 }
 
-// publish gives the writes that this node coordinated to the couriers, as one batch for each owner set,
+// publish gives the writes that this node coordinated to the senders, as one batch for each owner set,
 // or to the publisher if they may have to wait. It sets their deliveries before the writes are told that
 // they are durable.
 func (s *Store) publish(group []work) {
@@ -363,8 +363,8 @@ func (s *Store) publish(group []work) {
 		}
 	}
 	for _, d := range fresh {
-		if s.outbox.roomy() && s.direct(d.topic) {
-			s.spread(d, true)
+		if s.outbox.hasRoom() && s.direct(d.topic) {
+			s.dispatch(d, true)
 			continue
 		}
 		select {
@@ -381,7 +381,7 @@ func (s *Store) runPublisher() {
 		select {
 		case d := <-s.publishing:
 			s.outbox.waitWindow(s.ctx)
-			s.spread(d, s.direct(d.topic))
+			s.dispatch(d, s.direct(d.topic))
 		case <-s.ctx.Done():
 			return
 		}

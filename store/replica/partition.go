@@ -23,26 +23,26 @@ type partition struct {
 	ending causal.Vector
 	rec    *record
 	digest uint64 // of vector; 0 if not computed
-	tally  tally
+	stats  stats
 	added  time.Time // when dots were last applied
 	// caughtUp reports whether reads may be served: the vector has covered what each
 	// reachable owner had when this node became an owner of the partition.
 	// It changes only under mu.
 	caughtUp atomic.Bool
 	// covered has the peers that this copy has caught up with since it was last
-	// distrusted: everything in their vectors was here.
+	// marked stale: everything in their vectors was here.
 	covered map[p2p.NodeID]bool
-	// trusts is a generation number that grows whenever the copy is distrusted. Results
+	// generation is a generation number that grows whenever the copy is marked stale. Results
 	// from an earlier generation are void.
-	trusts int
+	generation int
 	// taken counts the snapshots that were copied to this node.
 	taken int
 	// whole reports whether one of the covered peers had a complete copy.
 	whole bool
-	// doubtful reports whether the rows may differ from those of another owner although
+	// suspect reports whether the rows may differ from those of another owner although
 	// the vectors are equal (repair.go).
-	doubtful bool
-	since    time.Time // when this node started, or the copy last fell behind
+	suspect bool
+	since   time.Time // when this node started, or the copy last fell behind
 	// theirs has a lower bound of what each peer has on its disk, as long as it keeps
 	// that disk.
 	theirs   map[p2p.NodeID]*causal.Vector
@@ -52,15 +52,15 @@ type partition struct {
 	fetching sync.Mutex
 }
 
-// tally counts what is stored of a partition.
-type tally struct {
+// stats counts what is stored of a partition.
+type stats struct {
 	rows   int   // visible or not
 	marks  int   // rows with a nonempty Removed
 	logged int   // entries of the log of dots
 	bytes  int64 // of rows, including their keys
 }
 
-func (t *tally) add(o tally) {
+func (t *stats) add(o stats) {
 	t.rows += o.rows
 	t.marks += o.marks
 	t.logged += o.logged
@@ -85,11 +85,11 @@ func (p *partition) record() *record {
 func (p *partition) empty() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.vector.Empty() && p.tally.rows == 0 && !p.rec.dropping
+	return p.vector.Empty() && p.stats.rows == 0 && !p.rec.dropping
 }
 
-// owes reports whether this copy has writes that a peer may lack.
-func (p *partition) owes(peer p2p.NodeID) bool {
+// peerMayLack reports whether this copy has writes that a peer may lack.
+func (p *partition) peerMayLack(peer p2p.NodeID) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	theirs := p.theirs[peer]
@@ -108,7 +108,7 @@ func (p *partition) hasSeen(peer p2p.NodeID, theirs *causal.Vector) {
 func (p *partition) forget(peer p2p.NodeID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.doubtful = true
+	p.suspect = true
 	delete(p.theirs, peer)
 	delete(p.covered, peer)
 }
@@ -118,7 +118,7 @@ func (p *partition) forget(peer p2p.NodeID) {
 func (p *partition) equals(peer p2p.NodeID, digest uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.digest == digest && p.tally.logged > 0 {
+	if p.digest == digest && p.stats.logged > 0 {
 		p.theirs[peer] = p.vector.Clone()
 	}
 }
@@ -131,25 +131,25 @@ func (p *partition) snapshot() *causal.Vector {
 }
 
 // context returns a copy of the vector, to be sent as the causal context of rows that are
-// read afterwards, and the generation of this copy. If isStill returns false for that
+// read afterwards, and the generation of this copy. If hasGeneration returns false for that
 // generation after the rows are read, they must not be sent.
-func (p *partition) context() (vector *causal.Vector, trusts int) {
+func (p *partition) context() (vector *causal.Vector, generation int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.vector.Clone(), p.trusts
+	return p.vector.Clone(), p.generation
 }
 
-// isStill reports whether the copy has the generation that context returned. If the copy
+// hasGeneration reports whether the copy has the generation that context returned. If the copy
 // was dropped meanwhile, its rows are gone but still in the context, and the receiver
 // would consider them removed.
-func (p *partition) isStill(trusts int) bool { return p.trust() == trusts }
+func (p *partition) hasGeneration(generation int) bool { return p.currentGeneration() == generation }
 
 // copy returns the vector for store.Copies. The number also changes with a snapshot from another
 // node, since the change log has not all writes of which that consists.
 func (p *partition) copy() (vector *causal.Vector, number int, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.vector.Clone(), p.trusts + p.taken, p.ready() && p.rec.snapshot == nil
+	return p.vector.Clone(), p.generation + p.taken, p.ready() && p.rec.snapshot == nil
 }
 
 // has reports whether a dot is applied here.
@@ -181,7 +181,7 @@ func (p *partition) add(of *part, now time.Time) {
 		p.taken += one(p.rec.snapshot != nil && rec.snapshot == nil)
 		p.rec = rec
 	}
-	p.tally.add(of.grown)
+	p.stats.add(of.statsDelta)
 }
 
 // mayHaveEnded adds dots to ending, and all earlier ones so that it stays small.
@@ -191,45 +191,45 @@ func (p *partition) mayHaveEnded(dots *causal.Vector) {
 	}
 }
 
-// vanish resets the state of a copy that is being dropped. Its entries in the engine only
+// reset resets the state of a copy that is being dropped. Its entries in the engine only
 // wait to be deleted.
-func (p *partition) vanish() {
+func (p *partition) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.vector, p.digest, p.tally = causal.NewVector(), 0, tally{}
-	p.distrust()
+	p.vector, p.digest, p.stats = causal.NewVector(), 0, stats{}
+	p.markStale()
 }
 
-// distrust stops reads from the copy until it has caught up with its peers again. The
+// markStale stops reads from the copy until it has caught up with its peers again. The
 // caller holds mu.
-func (p *partition) distrust() {
+func (p *partition) markStale() {
 	p.caughtUp.Store(false)
 	p.whole = false
-	p.trusts++
+	p.generation++
 	clear(p.covered)
 }
 
-// fallBehind distrusts a copy that may lack writes from now on.
+// fallBehind marks stale a copy that may lack writes from now on.
 func (p *partition) fallBehind() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.distrust()
+	p.markStale()
 	p.since = time.Now()
 }
 
-// trust returns the current generation, to be passed to cover.
-func (p *partition) trust() int {
+// currentGeneration returns the current generation, to be passed to cover.
+func (p *partition) currentGeneration() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.trusts
+	return p.generation
 }
 
 // cover records that this copy has everything that a peer had, and whether the peer's
-// copy was complete. It does nothing if the copy was distrusted since generation trusts.
-func (p *partition) cover(peer p2p.NodeID, whole bool, trusts int) {
+// copy was complete. It does nothing if the copy was marked stale since that generation.
+func (p *partition) cover(peer p2p.NodeID, whole bool, generation int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.ready() && p.trusts == trusts {
+	if !p.ready() && p.generation == generation {
 		p.covered[peer] = true
 		p.whole = p.whole || whole
 	}
@@ -261,11 +261,11 @@ func (p *partition) endTransfer() {
 
 func (p *partition) ready() bool { return p.caughtUp.Load() }
 
-// open allows reads from the copy, unless it was distrusted since generation trusts.
-func (p *partition) open(trusts int) {
+// open allows reads from the copy, unless it was marked stale since that generation.
+func (p *partition) open(generation int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.trusts == trusts {
+	if p.generation == generation {
 		p.caughtUp.Store(true)
 	}
 }

@@ -25,8 +25,8 @@ type placement struct {
 	own    []bool       // by partition: this node is an owner
 	hold   []bool       // by partition: this node is an owner, or is becoming one
 	owners []p2p.NodeID // of any partition, except this node
-	// lives has the incarnations of the members that are not gone.
-	lives map[causal.Replica]bool
+	// replicas has the incarnations of the members that are not gone.
+	replicas map[causal.Replica]bool
 	// members has their ids.
 	members map[p2p.NodeID]bool
 }
@@ -36,19 +36,19 @@ type ownerSet struct {
 	owners []p2p.NodeID // the owners except this node
 	peers  []p2p.NodeID // and the nodes that are coming to own the data
 	topic  string
-	// quickest is the owner that was the first to have a copy of the last batch; nil before that.
-	quickest atomic.Pointer[p2p.NodeID]
+	// fastest is the owner that was the first to have a copy of the last batch; nil before that.
+	fastest atomic.Pointer[p2p.NodeID]
 }
 
 func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	n := r.Partitions()
 	pl := &placement{
 		ring: r, self: self, sets: make([]*ownerSet, n), own: make([]bool, n), hold: make([]bool, n),
-		lives: map[causal.Replica]bool{}, members: map[p2p.NodeID]bool{},
+		replicas: map[causal.Replica]bool{}, members: map[p2p.NodeID]bool{},
 	}
 	for _, m := range r.View().Members() {
 		if m.State != ring.Gone {
-			pl.lives[m.Replica], pl.members[m.Node] = true, true
+			pl.replicas[m.Replica], pl.members[m.Node] = true, true
 		}
 	}
 	sets := map[string]*ownerSet{}

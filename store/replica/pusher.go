@@ -61,7 +61,7 @@ func (s *Store) pushTo(peer p2p.NodeID, deliveries []*delivery) {
 		group.Go(func() error { return s.push(ctx, d, peer) })
 	}
 	if err := group.Wait(); err != nil {
-		s.couriers.failed(peer, time.Now())
+		s.senders.failed(peer, time.Now())
 		s.log.Debug("push failed", "peer", peer.Short(), "error", err)
 	}
 }

@@ -15,26 +15,26 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// consult fetches everything that a majority of the owners, including this node, has
+// fetchQuorum fetches everything that a majority of the owners, including this node, has
 // seen. A quorum read then reads locally, and has repaired what was missing. With everyone
 // set, it fetches what all reachable owners have seen, however few they are, and tells the request
 // if these are not all.
-func (s *Store) consult(ctx context.Context, p store.Partition, everyone bool) error {
+func (s *Store) fetchQuorum(ctx context.Context, p store.Partition, everyone bool) error {
 	owners := s.placement.Load().sets[p].owners
 	ctx, cancel := context.WithTimeout(ctx, readAttempt)
 	var fetching sync.WaitGroup
 	defer fetching.Wait()
 	defer cancel()
-	reports := make(chan report, len(owners)) // one of each at a time
-	for _, peer := range owners {             // all at once, so that one that hangs delays no other
-		s.inquire(peer, inquiry{p, reports})
+	results := make(chan vectorResult, len(owners)) // one of each at a time
+	for _, peer := range owners {                   // all at once, so that one that hangs delays no other
+		s.queryVector(peer, vectorQuery{p, results})
 	}
 	needed, heard := (len(owners)+1)/2, 0
 	for open := len(owners); everyone && open > 0 || !everyone && needed > 0 && needed <= open; {
 		select {
-		case r := <-reports:
+		case r := <-results:
 			if r.has != nil && !s.partitions[p].missing(r.has).Empty() {
-				fetching.Go(func() { reports <- report{err: s.catchUpWith(ctx, r.peer, p, r.has)} })
+				fetching.Go(func() { results <- vectorResult{err: s.catchUpWith(ctx, r.peer, p, r.has)} })
 			} else if open--; r.err == nil {
 				needed, heard = needed-1, heard+1
 			}
@@ -74,37 +74,37 @@ func (s *Store) catchUpWith(ctx context.Context, peer p2p.NodeID, p store.Partit
 	}
 }
 
-// inquiry is the question of a quorum read what a peer has of a partition.
-type inquiry struct {
+// vectorQuery is the question of a quorum read what a peer has of a partition.
+type vectorQuery struct {
 	partition store.Partition
-	reports   chan<- report // has room for the answer
+	results   chan<- vectorResult // has room for the answer
 }
 
-// report answers an inquiry, or says how the fetch has ended that followed it.
-type report struct {
+// vectorResult answers a query, or says how the fetch has ended that followed it.
+type vectorResult struct {
 	peer p2p.NodeID
 	has  *causal.Vector
 	err  error
 }
 
-// inquiries has those that wait for the next exchange of vectors. A peer is listed while
-// runInquiries runs for it.
-type inquiries struct {
+// vectorQueries has those that wait for the next exchange of vectors. A peer is listed while
+// runVectorQueries runs for it.
+type vectorQueries struct {
 	mu      sync.Mutex
-	waiting map[p2p.NodeID][]inquiry
+	waiting map[p2p.NodeID][]vectorQuery
 }
 
-// inquire queues an inquiry. It never joins an exchange that has begun, whose answer could
+// queryVector queues a query. It never joins an exchange that has begun, whose answer could
 // lack a write that was acknowledged before the read.
-func (s *Store) inquire(peer p2p.NodeID, q inquiry) {
+func (s *Store) queryVector(peer p2p.NodeID, q vectorQuery) {
 	if !s.alive(peer) {
-		q.reports <- report{err: p2p.ErrUnreachable}
-	} else if s.inquiries.add(peer, q) {
-		s.spawn(func() { s.runInquiries(peer) })
+		q.results <- vectorResult{err: p2p.ErrUnreachable}
+	} else if s.vectorQueries.add(peer, q) {
+		s.spawn(func() { s.runVectorQueries(peer) })
 	}
 }
 
-func (is *inquiries) add(peer p2p.NodeID, q inquiry) (first bool) {
+func (is *vectorQueries) add(peer p2p.NodeID, q vectorQuery) (first bool) {
 	is.mu.Lock()
 	defer is.mu.Unlock()
 	waiting, listed := is.waiting[peer]
@@ -112,8 +112,8 @@ func (is *inquiries) add(peer p2p.NodeID, q inquiry) (first bool) {
 	return !listed
 }
 
-// take removes the inquiries for one exchange with a peer and, if there are none, the peer.
-func (is *inquiries) take(peer p2p.NodeID) (qs []inquiry) {
+// take removes the queries for one exchange with a peer and, if there are none, the peer.
+func (is *vectorQueries) take(peer p2p.NodeID) (qs []vectorQuery) {
 	is.mu.Lock()
 	defer is.mu.Unlock()
 	waiting := is.waiting[peer]
@@ -124,28 +124,28 @@ func (is *inquiries) take(peer p2p.NodeID) (qs []inquiry) {
 	return waiting[:n]
 }
 
-// inquiryWait is how long an inquiry waits for the exchange before its own, at most.
-const inquiryWait = 5 * time.Millisecond
+// vectorQueryWait is how long a query waits for the exchange before its own, at most.
+const vectorQueryWait = 5 * time.Millisecond
 
-// runInquiries asks a peer until no inquiry waits. Those that come during an exchange share the
+// runVectorQueries asks a peer until no query waits. Those that come during an exchange share the
 // next. If the peer is far away, or the exchange is lost, another goroutine relieves this one.
-func (s *Store) runInquiries(peer p2p.NodeID) {
-	for qs := s.inquiries.take(peer); len(qs) > 0; qs = s.inquiries.take(peer) {
-		patience := inquiryWait
+func (s *Store) runVectorQueries(peer p2p.NodeID) {
+	for qs := s.vectorQueries.take(peer); len(qs) > 0; qs = s.vectorQueries.take(peer) {
+		patience := vectorQueryWait
 		if len(qs) == wire.MaxVectors {
 			patience = 0 // more may wait already
 		}
-		relief := time.AfterFunc(patience, func() { s.spawn(func() { s.runInquiries(peer) }) })
-		if s.exchangeFor(peer, qs); !relief.Stop() {
+		takeover := time.AfterFunc(patience, func() { s.spawn(func() { s.runVectorQueries(peer) }) })
+		if s.exchangeFor(peer, qs); !takeover.Stop() {
 			return
 		}
 		runtime.Gosched() // those who are ready to run may have more
 	}
 }
 
-// exchangeFor answers inquiries. A peer that has not caught up with a partition does not count as
+// exchangeFor answers queries. A peer that has not caught up with a partition does not count as
 // its owner.
-func (s *Store) exchangeFor(peer p2p.NodeID, qs []inquiry) {
+func (s *Store) exchangeFor(peer p2p.NodeID, qs []vectorQuery) {
 	ps := make([]store.Partition, len(qs))
 	for i, q := range qs {
 		ps[i] = q.partition
@@ -157,9 +157,9 @@ func (s *Store) exchangeFor(peer p2p.NodeID, qs []inquiry) {
 	answer, err := s.exchangeVectors(ctx, peer, ps)
 	for _, q := range qs {
 		if err != nil || !answer.ready(q.partition) {
-			q.reports <- report{err: cmp.Or(err, wire.ErrNotServing)}
+			q.results <- vectorResult{err: cmp.Or(err, wire.ErrNotServing)}
 			continue
 		}
-		q.reports <- report{peer: peer, has: answer.vectors[slices.Index(ps, q.partition)]}
+		q.results <- vectorResult{peer: peer, has: answer.vectors[slices.Index(ps, q.partition)]}
 	}
 }

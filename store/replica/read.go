@@ -14,9 +14,9 @@ import (
 	"grapevine/store/replica/internal/wire"
 )
 
-// seeWait bounds how long an owner waits for a session's write to arrive before the
+// sessionWait bounds how long an owner waits for a session's write to arrive before the
 // request goes to another owner.
-const seeWait = 250 * time.Millisecond
+const sessionWait = 250 * time.Millisecond
 
 // serves reports whether this node may answer reads of a partition.
 func (s *Store) serves(p store.Partition) bool {
@@ -25,8 +25,8 @@ func (s *Store) serves(p store.Partition) bool {
 	return place != nil && place.own[p] && (s.partitions[p].ready() || faulty(serveBeforeCaughtUp))
 }
 
-// meet waits until this node can answer a read as demanded, or returns why it cannot.
-func (s *Store) meet(ctx context.Context, p store.Partition, d wire.Demand) error {
+// awaitDemand waits until this node can answer a read as demanded, or returns why it cannot.
+func (s *Store) awaitDemand(ctx context.Context, p store.Partition, d wire.Demand) error {
 	if !s.serves(p) {
 		return wire.ErrNotServing
 	}
@@ -37,11 +37,11 @@ func (s *Store) meet(ctx context.Context, p store.Partition, d wire.Demand) erro
 	if err != nil {
 		return err
 	}
-	if err := s.see(ctx, p, needs); err != nil {
+	if err := s.awaitSession(ctx, p, needs); err != nil {
 		return err
 	}
 	if d.Quorum {
-		return s.consult(ctx, p, d.Everyone)
+		return s.fetchQuorum(ctx, p, d.Everyone)
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (s *Store) meet(ctx context.Context, p store.Partition, d wire.Demand) erro
 // readHere answers a read as demanded from this node's rows. It checks again after the
 // read, since the ring may have changed and the copy been dropped while it waited.
 func (s *Store) readHere(ctx context.Context, p store.Partition, d wire.Demand, read func() error) error {
-	if err := s.meet(ctx, p, d); err != nil {
+	if err := s.awaitDemand(ctx, p, d); err != nil {
 		return err
 	}
 	if err := read(); err != nil {
@@ -77,40 +77,40 @@ func (s *Store) Current(ctx context.Context, slot store.Slot) bool {
 		return false
 	}
 	needs := r.Needs(p)
-	return len(needs) == 0 || s.sees(p, wire.VectorOf(needs))
+	return len(needs) == 0 || s.hasSessionWrites(p, wire.VectorOf(needs))
 }
 
-// sees reports whether the writes that a session needs are applied here. The ranges in
+// hasSessionWrites reports whether the writes that a session needs are applied here. The ranges in
 // needs begin and end with writes of the session and may include other writes in between.
 // If their incarnation is gone, those may be lost for good, so the last write of the
 // range is enough. An incarnation that is not in this node's ring view is gone, unless a
 // reachable member is known to have another view: then it may be a new one.
-func (s *Store) sees(p store.Partition, needs *causal.Vector) bool {
+func (s *Store) hasSessionWrites(p store.Partition, needs *causal.Vector) bool {
 	missing := s.partitions[p].missing(needs)
 	if missing.Empty() {
 		return true
 	}
-	doubtful := s.membership.Diverged()
+	diverged := s.membership.Diverged()
 	for _, r := range missing.Replicas() {
 		last := causal.Dot{Replica: r, Seq: needs.Max(r)}
-		if doubtful || s.placement.Load().lives[r] || missing.Contains(last) {
+		if diverged || s.placement.Load().replicas[r] || missing.Contains(last) {
 			return false
 		}
 	}
 	return true
 }
 
-// see waits until all needs are applied here, for a limited time.
-func (s *Store) see(ctx context.Context, p store.Partition, needs *causal.Vector) error {
-	if s.sees(p, needs) {
+// awaitSession waits until all needs are applied here, for a limited time.
+func (s *Store) awaitSession(ctx context.Context, p store.Partition, needs *causal.Vector) error {
+	if s.hasSessionWrites(p, needs) {
 		return nil
 	}
 	s.requestFlush(p)
-	deadline := time.NewTimer(seeWait)
+	deadline := time.NewTimer(sessionWait)
 	defer deadline.Stop()
 	for {
 		applied := s.applied.wait()
-		if s.sees(p, needs) {
+		if s.hasSessionWrites(p, needs) {
 			return nil
 		}
 		select {

@@ -49,7 +49,7 @@ func (s *Store) handleCompare(_ context.Context, _ p2p.NodeID, request compareRe
 		return compareReply{}, nil
 	}
 	if err == nil && rows != request.Rows {
-		s.partitions[request.Partition].doubt(true)
+		s.partitions[request.Partition].setSuspect(true)
 	}
 	return compareReply{Comparable: true, Same: rows == request.Rows}, err
 }
@@ -68,16 +68,16 @@ func (s *Store) fingerprint(id store.Partition) (vector, rows uint64, err error)
 	return vector, rows, nil
 }
 
-func (p *partition) doubt(is bool) {
+func (p *partition) setSuspect(is bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.doubtful = is
+	p.suspect = is
 }
 
-func (p *partition) isDoubtful() bool {
+func (p *partition) isSuspect() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.doubtful
+	return p.suspect
 }
 
 // repair compares the rows of a partition with those of every reachable owner. Rows can
@@ -105,7 +105,7 @@ func (s *Store) repair(id store.Partition) error {
 		s.metrics.repairs.Inc()
 		return s.takeRows(s.ctx, peer, id) // and compare again later
 	}
-	s.partitions[id].doubt(false)
+	s.partitions[id].setSuspect(false)
 	return nil
 }
 
@@ -156,7 +156,7 @@ func (s *Store) Digest(p store.Partition) (digest uint64, rows int, err error) {
 // rows of each partition as soon as no writes arrive for it.
 func (s *Store) Repair() {
 	for _, p := range s.partitions {
-		p.doubt(true)
+		p.setSuspect(true)
 	}
 	s.kickSync("")
 }

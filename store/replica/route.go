@@ -28,15 +28,15 @@ func (s *Store) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 // them for a malformed message.
 func tooLong(k store.Key) bool { return len(k.Sort) > store.MaxSort }
 
-// plainly reports whether a read is this node's own, of a partition that it serves. Such reads
+// isLocalBackgroundRead reports whether a read is this node's own, of a partition that it serves. Such reads
 // are most, and tell the Router nothing. Whether it still serves must be checked afterwards.
-func (s *Store) plainly(ctx context.Context, p store.Partition) bool {
+func (s *Store) isLocalBackgroundRead(ctx context.Context, p store.Partition) bool {
 	return store.RequestOf(ctx) == nil && s.serves(p)
 }
 
 // getAt reads keys of one partition at its best owner.
 func (s *Store) getAt(ctx context.Context, p store.Partition, ks []store.Key) ([]crdt.Row, error) {
-	if s.plainly(ctx, p) {
+	if s.isLocalBackgroundRead(ctx, p) {
 		if rows, err := s.getLocal(ks); err == nil && s.serves(p) {
 			return rows, nil
 		}
@@ -68,7 +68,7 @@ func (s *Store) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) 
 
 // scanAt scans a range at its best owner.
 func (s *Store) scanAt(ctx context.Context, p store.Partition, r store.Range) ([]store.Entry, error) {
-	if s.plainly(ctx, p) {
+	if s.isLocalBackgroundRead(ctx, p) {
 		if out, err := s.scanLocal(r); err == nil && s.serves(p) {
 			return out, nil
 		}

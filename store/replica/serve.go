@@ -93,7 +93,7 @@ func (s *Store) handleRead(ctx context.Context, from p2p.NodeID, request readReq
 func (s *Store) handleRange(ctx context.Context, r store.Range, request readRequest) (reply readReply, err error) {
 	err = s.readHere(ctx, request.Partition, request.Demand, func() error {
 		if request.Seen != nil {
-			reply, err = s.handleNews(r, request)
+			reply, err = s.handleUnseen(r, request)
 		} else {
 			reply, err = entriesReply(s.scanLocal(r))
 		}
@@ -144,19 +144,19 @@ func (s *Store) handleIndex(ctx context.Context, request readRequest) (readReply
 	if !s.servesAll(request.Wanted) {
 		return readReply{}, wire.ErrNotServing
 	}
-	if err := s.meetAll(ctx, request.Needs); err != nil {
+	if err := s.awaitDemands(ctx, request.Needs); err != nil {
 		return readReply{}, err
 	}
 	return entriesReply(s.scanIndexLocal(r, request.Wanted))
 }
 
-// meetAll is meet for several partitions.
-func (s *Store) meetAll(ctx context.Context, needs []wire.PartitionDemand) error {
+// awaitDemands is awaitDemand for several partitions.
+func (s *Store) awaitDemands(ctx context.Context, needs []wire.PartitionDemand) error {
 	for _, n := range needs {
 		if int(n.Partition) >= len(s.partitions) {
 			return wire.ErrMalformed
 		}
-		if err := s.meet(ctx, n.Partition, n.Demand); err != nil {
+		if err := s.awaitDemand(ctx, n.Partition, n.Demand); err != nil {
 			return err
 		}
 	}

@@ -38,7 +38,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 	}
 	p := s.partitions[request.Partition]
 	rec := p.record()
-	mine, trusts := p.context()
+	mine, generation := p.context()
 	reply := snapshotReply{Context: mine.Append(nil)}
 	if len(request.Stable) > 0 {
 		stable, _, err := causal.ConsumeVector(request.Stable)
@@ -70,7 +70,7 @@ func (s *Store) handleSnapshot(_ context.Context, _ p2p.NodeID, request snapshot
 	if size <= maxPage {
 		reply.Last = nil
 	}
-	if err == nil && !p.isStill(trusts) {
+	if err == nil && !p.hasGeneration(generation) {
 		err = wire.ErrNotServing
 	}
 	return reply, err

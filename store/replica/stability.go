@@ -16,9 +16,9 @@ const (
 	pruneQuiet = 2 * time.Second // without writes, after which any number is
 )
 
-// runTidy does the work that nobody waits for: it moves stable dots out of the logs,
+// runMaintenance does the work that nobody waits for: it moves stable dots out of the logs,
 // drops copies that are no longer needed, finishes snapshots, and repairs.
-func (s *Store) runTidy() {
+func (s *Store) runMaintenance() {
 	select {
 	case <-s.known:
 	case <-s.ctx.Done():
@@ -29,12 +29,12 @@ func (s *Store) runTidy() {
 		var extra []store.Partition
 		for i := range s.partitions {
 			id := store.Partition(i)
-			if !s.tidyWanted(id, now) {
+			if !s.needsMaintenance(id, now) {
 				continue
 			}
 			if !s.stores(id) && !s.partitions[id].record().dropping {
 				extra = append(extra, id)
-			} else if err := s.tidyPartition(id); err != nil && s.ctx.Err() == nil {
+			} else if err := s.maintainPartition(id); err != nil && s.ctx.Err() == nil {
 				s.log.Debug("could not clean up a partition", "partition", id, "error", err)
 			}
 		}
@@ -44,29 +44,29 @@ func (s *Store) runTidy() {
 	}
 }
 
-// tidyWanted is a cheap check whether a partition may need any of this.
-func (s *Store) tidyWanted(id store.Partition, now time.Time) bool {
+// needsMaintenance is a cheap check whether a partition may need any of this.
+func (s *Store) needsMaintenance(id store.Partition, now time.Time) bool {
 	p := s.partitions[id]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rest := p.rec.snapshot != nil && p.rec.snapshot.phase != copying
 	if !s.stores(id) || p.rec.dropping || rest {
-		return p.rec.dropping || rest || !p.vector.Empty() || p.tally.rows > 0
+		return p.rec.dropping || rest || !p.vector.Empty() || p.stats.rows > 0
 	}
-	if p.doubtful && p.ready() && now.Sub(p.added) >= pruneQuiet {
+	if p.suspect && p.ready() && now.Sub(p.added) >= pruneQuiet {
 		return true
 	}
-	return p.tally.logged >= pruneMany || p.tally.logged > 0 && now.Sub(p.added) >= pruneQuiet
+	return p.stats.logged >= pruneMany || p.stats.logged > 0 && now.Sub(p.added) >= pruneQuiet
 }
 
-func (s *Store) tidyPartition(id store.Partition) error {
+func (s *Store) maintainPartition(id store.Partition) error {
 	switch rec := s.partitions[id].record(); {
 	case rec.dropping:
 		return s.finishDrop(s.ctx, id)
 	case rec.snapshot != nil && rec.snapshot.phase != copying:
 		return s.finishSnapshot(s.ctx, id)
 	}
-	if err := s.prune(id); err != nil || !s.partitions[id].isDoubtful() {
+	if err := s.prune(id); err != nil || !s.partitions[id].isSuspect() {
 		return err
 	}
 	return s.repair(id)
@@ -102,7 +102,7 @@ func (s *Store) prune(id store.Partition) error {
 		if s.partitions[id].record().base.Covers(stable) {
 			return nil
 		}
-		w := &pruning{partition: id, stable: stable, done: make(chan error, 1)}
+		w := &pruneWork{partition: id, stable: stable, done: make(chan error, 1)}
 		if err := s.do(s.ctx, w); err != nil {
 			return err
 		}
@@ -112,21 +112,21 @@ func (s *Store) prune(id store.Partition) error {
 	}
 }
 
-// pruning is the work of moving stable dots from the log to the base.
+// pruneWork is the work of moving stable dots from the log to the base.
 //
 // The base stays closed: a dot moves only if the births that it ended are in the base or
 // move with it. Otherwise a node that receives the base with a snapshot could later
 // receive such a birth and would not know that it has ended.
-type pruning struct {
+type pruneWork struct {
 	partition store.Partition
 	stable    *causal.Vector
 	pruned    int
 	done      chan error
 }
 
-func (w *pruning) size() int64      { return 0 }
-func (w *pruning) finish(err error) { w.done <- err }
-func (w *pruning) wait() error      { return <-w.done }
+func (w *pruneWork) size() int64      { return 0 }
+func (w *pruneWork) finish(err error) { w.done <- err }
+func (w *pruneWork) wait() error      { return <-w.done }
 
 // logEntry is one entry of the log of dots.
 type logEntry struct {
@@ -134,7 +134,7 @@ type logEntry struct {
 	ended []causal.Dot
 }
 
-func (w *pruning) add(t *txn) error {
+func (w *pruneWork) add(t *txn) error {
 	w.pruned = 0
 	if !t.stores(w.partition) || t.peek(w.partition).snapshot != nil {
 		return nil
@@ -152,14 +152,14 @@ func (w *pruning) add(t *txn) error {
 		t.batch.Delete(t.keep(appendDotKey(t.bytes, w.partition, e.dot)))
 		rec.base.Add(e.dot)
 	}
-	t.grow(w.partition).logged -= len(moving)
+	t.statsDelta(w.partition).logged -= len(moving)
 	w.pruned = len(moving)
 	return nil
 }
 
 // collect returns the stable entries of the log, up to pruneChunk. It reads only those that may
 // have ended a birth: most dots add rows, and their entries have left the engine's memory.
-func (w *pruning) collect(t *txn) (entries []logEntry, err error) {
+func (w *pruneWork) collect(t *txn) (entries []logEntry, err error) {
 	p := t.s.partitions[w.partition]
 	wanted := t.peek(w.partition).base.Missing(w.stable).Intersect(p.vector)
 	for _, replica := range wanted.Replicas() {
@@ -182,7 +182,7 @@ func (w *pruning) collect(t *txn) (entries []logEntry, err error) {
 }
 
 // read appends entries of the log, up to pruneChunk in all.
-func (w *pruning) read(t *txn, entries []logEntry, replica causal.Replica, r causal.Range) ([]logEntry, error) {
+func (w *pruneWork) read(t *txn, entries []logEntry, replica causal.Replica, r causal.Range) ([]logEntry, error) {
 	first := dotKey(w.partition, causal.Dot{Replica: replica, Seq: r.First})
 	var failed error
 	err := t.snapshot.Scan(first[:len(first)-8], first, false, func(key, value []byte) bool {

@@ -13,16 +13,16 @@ import (
 	"grapevine/store/ring"
 )
 
-// lasting is an engine that outlives its store.
-type lasting struct{ store.Engine }
+// unclosable is an engine that outlives its store.
+type unclosable struct{ store.Engine }
 
-func (lasting) Close() error { return nil }
+func (unclosable) Close() error { return nil }
 
 // The second of three writes ends a birth that has not arrived.
 func TestADotStaysInTheLogUntilTheBirthThatItEndedIsStable(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			engine := lasting{memdb.New()}
+			engine := unclosable{memdb.New()}
 			s, stop := founder(t, engine)
 			defer func() { stop() }()
 			dot := func(seq uint64) causal.Dot { return causal.Dot{Replica: 1, Seq: seq} }

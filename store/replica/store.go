@@ -81,11 +81,11 @@ type Config struct {
 // Beside is per-partition data stored outside the rows.
 type Beside = membership.Attachments
 
-// nothing is a Beside of no data.
-type nothing struct{}
+// noAttachments is a Beside of no data.
+type noAttachments struct{}
 
-func (nothing) Ready(*ring.Ring) bool            { return true }
-func (nothing) HandedOver(*ring.Ring, bool) bool { return true }
+func (noAttachments) Ready(*ring.Ring) bool            { return true }
+func (noAttachments) HandedOver(*ring.Ring, bool) bool { return true }
 
 // Store is a node's part of the replicated store. It implements store.Rows, store.Subscriptions and
 // store.ChangeLog and is safe for concurrent use.
@@ -107,38 +107,38 @@ type Store struct {
 	partitions []*partition              // set before placement
 	known      chan struct{}             // closed when placement is set
 
-	queue      chan queued
-	room       *semaphore.Weighted
-	submitting sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
-	lastChange atomic.Uint64
-	trimmed    atomic.Uint64
-	young      young
-	spare      *txn // the last, whose memory the next one takes
-	tail       tail
-	ages       ages
-	outbox     *outbox
-	publishing chan *delivery
-	acks       acks
-	couriers   *couriers
-	inquiries  inquiries
-	topics     *topics
-	kicks      chan kick
-	syncing    syncing
-	guard      guard
-	seldom     rate.Sometimes // limits warnings about peers that run a later build
-	refusals   refusals
-	subscriber *subscription.Subscriber
-	publisher  *subscription.Publisher
-	heartbeat  heartbeat
+	queue         chan queued
+	room          *semaphore.Weighted
+	submitting    sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
+	lastChange    atomic.Uint64
+	trimmed       atomic.Uint64
+	keyFilter     keyFilter
+	spare         *txn // the last, whose memory the next one takes
+	tail          tail
+	ages          ages
+	outbox        *outbox
+	publishing    chan *delivery
+	acks          acks
+	senders       *senders
+	vectorQueries vectorQueries
+	topics        *topics
+	kicks         chan kick
+	syncing       syncing
+	guard         guard
+	newerWarning  rate.Sometimes // limits warnings about peers that run a later build
+	refusals      refusals
+	subscriber    *subscription.Subscriber
+	publisher     *subscription.Publisher
+	heartbeat     heartbeat
 
-	shaken      atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
-	lastLocal   atomic.Int64 // time from the start to the last client write coordinated here
-	applied     broadcast    // dots were applied
-	covered     broadcast    // this node has caught up further with a peer
-	appended    readers      // the change log has grown
-	progress    signal       // some partitions have caught up
-	ringChanged signal
-	rerouted    signal // the route to a peer has changed
+	topologyChanged atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
+	lastLocal       atomic.Int64 // time from the start to the last client write coordinated here
+	applied         broadcast    // dots were applied
+	covered         broadcast    // this node has caught up further with a peer
+	appended        readers      // the change log has grown
+	progress        signal       // some partitions have caught up
+	ringChanged     signal
+	rerouted        signal // the route to a peer has changed
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -153,8 +153,8 @@ func Open(cfg Config) (*Store, error) {
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
 		known: make(chan struct{}), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
-		acks: acks{}, couriers: newCouriers(),
-		seldom: rate.Sometimes{Interval: laterInterval}, inquiries: inquiries{waiting: map[p2p.NodeID][]inquiry{}},
+		acks: acks{}, senders: newSenders(),
+		newerWarning: rate.Sometimes{Interval: newerWarningInterval}, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
 		kicks: make(chan kick, 64),
 	}
 	s.openCache()
@@ -183,7 +183,7 @@ func Open(cfg Config) (*Store, error) {
 		_ = s.Close() // the first error counts
 		return nil, fmt.Errorf("replica: %w", err)
 	}
-	for _, run := range []func(){s.runApplier, s.runPublisher, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runTidy, s.runHeartbeat} {
+	for _, run := range []func(){s.runApplier, s.runPublisher, s.runPusher, s.runWatch, s.runSync, s.runMembership, s.runProof, s.runMaintenance, s.runHeartbeat} {
 		s.done.Go(run)
 	}
 	return s, nil
@@ -203,7 +203,7 @@ func (c *Config) setDefaults() {
 		c.Stamp = func(store.Key) uint64 { return 0 }
 	}
 	if c.Beside == nil {
-		c.Beside = nothing{}
+		c.Beside = noAttachments{}
 	}
 	if c.Now == nil {
 		c.Now = time.Now

@@ -16,14 +16,14 @@ import (
 	"grapevine/store"
 )
 
-// keeper reads a node's rows as requests do.
-type keeper struct {
+// cacheReader reads a node's rows as requests do.
+type cacheReader struct {
 	cluster *cluster
 	node    p2p.NodeID
 }
 
 // read returns a row's value in a new request of a session.
-func (k keeper) read(token string, of store.Key) (value string, err error) {
+func (k cacheReader) read(token string, of store.Key) (value string, err error) {
 	rows, err := k.cluster.on(k.node).GetMany(brief(token), []store.Key{of})
 	if err != nil {
 		return "", err
@@ -39,7 +39,7 @@ func brief(token string) context.Context {
 }
 
 // fetches returns how many requests for rows the node sends to each peer during a call.
-func (k keeper) fetches(during func()) map[p2p.NodeID]int64 {
+func (k cacheReader) fetches(during func()) map[p2p.NodeID]int64 {
 	reads := k.cluster.readsBy(k.node, during)
 	for flow, volume := range k.cluster.net.Traffic() {
 		if flow.From == k.node && flow.Protocol == "replica/renew/4" {
@@ -51,7 +51,7 @@ func (k keeper) fetches(during func()) map[p2p.NodeID]int64 {
 }
 
 // shows checks that a row is read as want, and reports whether it came from the cache.
-func (k keeper) shows(token string, of store.Key, want string) (cached bool) {
+func (k cacheReader) shows(token string, of store.Key, want string) (cached bool) {
 	k.cluster.t.Helper()
 	var got string
 	var err error
@@ -63,7 +63,7 @@ func (k keeper) shows(token string, of store.Key, want string) (cached bool) {
 }
 
 // keeps checks that a row is read as want, and soon from the cache.
-func (k keeper) keeps(token string, of store.Key, want string) {
+func (k cacheReader) keeps(token string, of store.Key, want string) {
 	k.cluster.t.Helper()
 	for range 50 {
 		if k.shows(token, of, want) {
@@ -84,12 +84,12 @@ const lease = time.Second
 
 // subscribing runs a test in which the first of five nodes has cached a row as "first", with a new lease.
 // Its source is the first of the owners.
-func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID)) {
+func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID)) {
 	t.Helper()
 	simulate(t, 5, options, func(c *cluster) {
 		k, owners, _ := c.away()
 		c.write(everywhere(), owners[0], put(k, "first"))
-		cache := keeper{c, id(0)}
+		cache := cacheReader{c, id(0)}
 		cache.keeps("", k, "first")
 		time.Sleep(lease)
 		reads := c.readsBy(id(0), func() { _, _ = cache.read("", k) })
@@ -103,7 +103,7 @@ func subscribing(t *testing.T, options simnet.Options, test func(c *cluster, cac
 
 func TestOwnersPushChangedAndNewRowsToTheNodesThatCacheThem(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		later := key(int(k.Slot), k.Sort+"-later")
 		for i, step := range []struct {
 			write store.Write
@@ -120,7 +120,7 @@ func TestOwnersPushChangedAndNewRowsToTheNodesThatCacheThem(t *testing.T) {
 
 func TestScansAndCountsAreCachedAndFollowChanges(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		r := store.Range{Slot: k.Slot, Family: k.Family, Prefix: "a/", Limit: 100}
 		c.on(id(0)).Prefetch(brief(""), []store.Read{store.CountRead(r)})
 		for n := 1; n <= 5; n++ {
@@ -141,7 +141,7 @@ func TestScansAndCountsAreCachedAndFollowChanges(t *testing.T) {
 
 func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		for i := range 40 { // more than are pushed at once
 			c.write(everywhere(), owners[i%3], put(k, strconv.Itoa(i)))
 			cache.shows("", k, strconv.Itoa(i))
@@ -154,7 +154,7 @@ func TestAWriteToAllOwnersWaitsUntilNoCacheServesTheOldRow(t *testing.T) {
 
 func TestANodeReadsWhatWasWrittenThroughItWithoutASession(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, _ []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, _ []p2p.NodeID) {
 		for i := range 40 {
 			c.write(brief(""), id(0), put(k, strconv.Itoa(i)))
 			time.Sleep(25 * time.Millisecond) // for the third copy
@@ -165,7 +165,7 @@ func TestANodeReadsWhatWasWrittenThroughItWithoutASession(t *testing.T) {
 
 func TestARequestThatWritesDecidesOnWhatItsSourceHasNow(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, _ keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, _ cacheReader, k store.Key, owners []p2p.NodeID) {
 		for i := range 40 { // more than are pushed at once
 			c.write(c.t.Context(), owners[0], put(k, strconv.Itoa(i)))
 			ctx := brief("")
@@ -179,7 +179,7 @@ func TestARequestThatWritesDecidesOnWhatItsSourceHasNow(t *testing.T) {
 
 func TestManyChangesAreBatched(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		c.net.ResetTraffic()
 		began := time.Now()
 		for i := range 500 {
@@ -202,7 +202,7 @@ func TestManyChangesAreBatched(t *testing.T) {
 
 func TestRowsThatNobodyReadsAreNoLongerPushed(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		other := store.Key{Slot: k.Slot, Family: recent, Sort: "keeps the lease"}
 		pushes := func() (messages int64) {
 			c.net.ResetTraffic()
@@ -227,7 +227,7 @@ func TestRowsThatNobodyReadsAreNoLongerPushed(t *testing.T) {
 
 func TestSubscriptionsCostNothingWithoutReadersAndOneRequestForMany(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		if reads := c.readsBy(id(0), func() { time.Sleep(time.Minute) }); len(reads) > 0 {
 			t.Errorf("an idle node asks %v", reads)
 		}
@@ -253,7 +253,7 @@ func TestSubscriptionsCostNothingWithoutReadersAndOneRequestForMany(t *testing.T
 
 func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, _ keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, _ cacheReader, k store.Key, owners []p2p.NodeID) {
 		for _, r := range []*store.Request{nil, {}, {Brief: true, Consistency: store.Quorum}} {
 			if c.on(id(0)).Subscribed(store.WithRequest(c.t.Context(), r), k.Slot) {
 				t.Errorf("%+v uses a subscription", r)
@@ -267,7 +267,7 @@ func TestOnlyBriefReadsOfOneOwnerUseSubscriptions(t *testing.T) {
 
 func TestASessionUsesACacheOnlyIfItsSourceHasTheSessionsWrites(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, request := session(store.Default, "")
 		c.write(ctx, owners[1], put(k, "second"))
@@ -281,7 +281,7 @@ func TestASessionUsesACacheOnlyIfItsSourceHasTheSessionsWrites(t *testing.T) {
 
 func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
 	t.Parallel()
-	subscribing(t, trusting, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, trusting, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		unread := store.Key{Slot: k.Slot, Family: recent, Sort: k.Sort}
 		c.net.Partition(owners[:1], owners[1:])
 		ctx, _ := session(1, "")
@@ -304,7 +304,7 @@ func TestWhatAnotherOwnerAnswersMustNotBeCached(t *testing.T) {
 
 func TestARowIsStaleForNoLongerThanTheLeaseWhateverBefallsItsSource(t *testing.T) {
 	t.Parallel()
-	for name, befall := range map[string]func(*cluster, p2p.NodeID){
+	for name, fault := range map[string]func(*cluster, p2p.NodeID){
 		"hangs":   (*cluster).hang,
 		"crashes": (*cluster).crash,
 		"drains":  func(c *cluster, source p2p.NodeID) { c.on(source).Drain() },
@@ -322,11 +322,11 @@ func TestARowIsStaleForNoLongerThanTheLeaseWhateverBefallsItsSource(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
-				befall(c, owners[0])
-				befell := time.Now()
+			subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
+				fault(c, owners[0])
+				failed := time.Now()
 				c.write(c.t.Context(), owners[1], put(k, "second"))
-				time.Sleep(time.Until(befell.Add(lease)))
+				time.Sleep(time.Until(failed.Add(lease)))
 				began := time.Now()
 				if cache.shows("", k, "second"); time.Since(began) > time.Second/2 {
 					t.Errorf("the read took %v", time.Since(began))
@@ -339,7 +339,7 @@ func TestARowIsStaleForNoLongerThanTheLeaseWhateverBefallsItsSource(t *testing.T
 
 func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 	t.Parallel()
-	subscribing(t, lan, func(c *cluster, cache keeper, k store.Key, owners []p2p.NodeID) {
+	subscribing(t, lan, func(c *cluster, cache cacheReader, k store.Key, owners []p2p.NodeID) {
 		c.serves(c.fill(50, "so that the others are known to be quick"))
 		c.net.SetLink(owners[0], id(0), simnet.Conditions{MinDelay: 200 * time.Millisecond, MaxDelay: 200 * time.Millisecond})
 		read := func() {
@@ -356,22 +356,22 @@ func TestASourceThatBecomesSlowIsReplaced(t *testing.T) {
 }
 
 // TestCachesStayTrueInAStorm reads rows on all nodes while they are written and the cluster is
-// shaken. A session always sees its write, and in the end every cache has what the owners have.
+// under faults. A session always sees its write, and in the end every cache has what the owners have.
 func TestCachesStayTrueInAStorm(t *testing.T) {
 	underFaults(t, 20, func(seed int) int { return 4 + seed%3 }, func(t *testing.T, c *cluster, seed uint64) {
 		s := &storm{cluster: c, rng: rand.New(rand.NewPCG(seed, 4)), next: len(c.nodes), shared: []*shared{{key: key(1, "shared")}}}
 		ks := []store.Key{key(0, "a"), key(20000, "b"), key(40000, "c"), key(60000, "d")}
-		all := func(do func(keeper)) *sync.WaitGroup {
+		all := func(do func(cacheReader)) *sync.WaitGroup {
 			var readers sync.WaitGroup
 			for _, n := range c.running() {
-				readers.Go(func() { do(keeper{c, n.id}) })
+				readers.Go(func() { do(cacheReader{c, n.id}) })
 			}
 			return &readers
 		}
 		for step := range 100 {
 			s.act(step)
 			k, value, up := ks[s.rng.IntN(len(ks))], fmt.Sprint("value-", step), c.running()
-			readers := all(func(cache keeper) {
+			readers := all(func(cache cacheReader) {
 				for range 3 {
 					_, _ = cache.read("", k) // it may be anything, and must not stay cached
 				}
@@ -379,7 +379,7 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 			ctx, request := session(store.Default, "")
 			receipt, err := up[s.rng.IntN(len(up))].store.Write(ctx, put(k, value))
 			readers.Wait()
-			all(func(cache keeper) {
+			all(func(cache cacheReader) {
 				got, failed := cache.read(request.Token(), k)
 				if err == nil && receipt.Copies > 0 && failed == nil && got != value {
 					t.Errorf("a session that wrote %s reads %s", value, got)
@@ -390,7 +390,7 @@ func TestCachesStayTrueInAStorm(t *testing.T) {
 		for _, k := range ks {
 			want := c.value(c.t.Context(), c.running()[0].id, k)
 			for _, n := range c.running() {
-				keeper{c, n.id}.keeps("", k, want)
+				cacheReader{c, n.id}.keeps("", k, want)
 			}
 		}
 	})

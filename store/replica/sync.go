@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	helloWait   = time.Second            // for a digest; short, so that a peer that hangs delays no other
-	syncTimeout = 5 * time.Second        // for a request to a peer that has answered the digest
-	syncHurry   = 100 * time.Millisecond // between rounds while catching up
-	inFlight    = 100 * time.Millisecond // time for the newest writes to arrive by themselves
-	fewMissing  = 4096                   // fewer missing dots are given that time
+	digestTimeout   = time.Second            // for a digest; short, so that a peer that hangs delays no other
+	syncTimeout     = 5 * time.Second        // for a request to a peer that has answered the digest
+	catchUpInterval = 100 * time.Millisecond // between rounds while catching up
+	inFlight        = 100 * time.Millisecond // time for the newest writes to arrive by themselves
+	fewMissing      = 4096                   // fewer missing dots are given that time
 )
 
 // kick requests a round of anti-entropy soon, with one peer or, if peer is empty, with
@@ -63,7 +63,7 @@ func (s *Store) runWatch() {
 			wasRelayed, was := relayed[m.Node]
 			isRelayed, is := s.links.Via(m.Node) != "", m.Node != s.cfg.Self && s.alive(m.Node)
 			if is && (!was || isRelayed && !wasRelayed) {
-				s.shake()
+				s.noteTopologyChange()
 				s.kickSync(m.Node)
 			}
 			if relayed[m.Node] = isRelayed; !is {
@@ -151,7 +151,7 @@ func (s *Store) runSync() {
 	}
 	last := time.Now()
 	for turn := 0; ; {
-		s.trustWhatIsCovered()
+		s.openCaughtUp()
 		timer := time.NewTimer(s.syncPause(last) - time.Since(last)) // kicks do not delay the next turn
 		select {
 		case <-timer.C:
@@ -201,7 +201,7 @@ func (s *Store) syncAroundUnreachable(except p2p.NodeID) {
 // the failure detector wakes too.
 func (s *Store) syncPause(last time.Time) time.Duration {
 	if !s.allCaughtUp() {
-		return syncHurry
+		return catchUpInterval
 	}
 	fifth := s.cfg.SyncEvery / 5
 	return hlc.UntilNext(last, fifth) + fifth*(3+rand.N[time.Duration](3))
@@ -245,8 +245,8 @@ func (s *Store) syncOnce(peer p2p.NodeID, ps []store.Partition) error {
 func (s *Store) round(peer p2p.NodeID) error {
 	place := s.placement.Load()
 	shared := place.shared(peer)
-	trusts, digests := s.trustsOf(shared), s.vectorDigests(shared)
-	reply, err := s.greet(peer, syncRequest{Ring: place.ring.Digest(), Digest: combine(digests)})
+	generations, digests := s.generationsOf(shared), s.vectorDigests(shared)
+	reply, err := s.sendDigest(peer, syncRequest{Ring: place.ring.Digest(), Digest: combine(digests)})
 	if err != nil {
 		return err
 	}
@@ -261,7 +261,7 @@ func (s *Store) round(peer p2p.NodeID) error {
 	}
 	if reply.Same {
 		s.noteEqual(peer, shared, digests)
-		s.noteCovered(peer, shared, trusts, reply.Incomplete)
+		s.noteCovered(peer, shared, generations, reply.Incomplete)
 		return s.handOver(peer, place)
 	}
 	if len(reply.Digests) != len(shared) {
@@ -274,7 +274,7 @@ func (s *Store) round(peer p2p.NodeID) error {
 			continue
 		}
 		s.noteEqual(peer, shared[i:i+1], digests[i:i+1])
-		s.noteCovered(peer, shared[i:i+1], trusts[i:i+1], reply.Incomplete)
+		s.noteCovered(peer, shared[i:i+1], generations[i:i+1], reply.Incomplete)
 	}
 	if err := s.reconcileAll(peer, differing); err != nil {
 		return err
@@ -282,9 +282,9 @@ func (s *Store) round(peer p2p.NodeID) error {
 	return s.handOver(peer, place)
 }
 
-// greet sends the digest that opens a round and records whether the peer answers.
-func (s *Store) greet(peer p2p.NodeID, request syncRequest) (reply syncReply, err error) {
-	ctx, cancel := context.WithTimeout(s.ctx, helloWait)
+// sendDigest sends the digest that opens a round and records whether the peer answers.
+func (s *Store) sendDigest(peer p2p.NodeID, request syncRequest) (reply syncReply, err error) {
+	ctx, cancel := context.WithTimeout(s.ctx, digestTimeout)
 	defer cancel()
 	err = s.call(ctx, peer, protoSync, request, &reply)
 	s.syncing.answers(peer, err == nil, time.Now())
@@ -297,7 +297,7 @@ func (s *Store) greet(peer p2p.NodeID, request syncRequest) (reply syncReply, er
 func (s *Store) handOver(peer p2p.NodeID, place *placement) error {
 	var owed []store.Partition
 	for i, set := range place.sets {
-		if !place.hold[i] && slices.Contains(set.peers, peer) && s.partitions[i].owes(peer) {
+		if !place.hold[i] && slices.Contains(set.peers, peer) && s.partitions[i].peerMayLack(peer) {
 			owed = append(owed, store.Partition(i))
 		}
 	}
@@ -321,7 +321,7 @@ func (s *Store) reconcileAll(peer p2p.NodeID, ps []store.Partition) error {
 
 // reconcile exchanges the vectors of some partitions and fetches what is missing.
 func (s *Store) reconcile(peer p2p.NodeID, ps []store.Partition) error {
-	trusts := s.trustsOf(ps)
+	generations := s.generationsOf(ps)
 	answer, err := s.exchangeVectors(s.ctx, peer, ps)
 	if err != nil {
 		return err
@@ -345,7 +345,7 @@ func (s *Store) reconcile(peer p2p.NodeID, ps []store.Partition) error {
 		case err != nil: // this partition alone failed
 			failed = err
 		default:
-			s.noteCovered(peer, ps[i:i+1], trusts[i:i+1], answer.incomplete())
+			s.noteCovered(peer, ps[i:i+1], generations[i:i+1], answer.incomplete())
 			s.covered.broadcast()
 		}
 	}

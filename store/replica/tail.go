@@ -68,8 +68,8 @@ func (rs *readers) subscribe(families []store.Family) (<-chan struct{}, func()) 
 	}
 }
 
-// tell wakes the readers whom changes concern, and the others before they lose the tail.
-func (rs *readers) tell(changes []store.Change) {
+// notify wakes the readers whom changes concern, and the others before they lose the tail.
+func (rs *readers) notify(changes []store.Change) {
 	var changed [256]bool
 	size := 0
 	for _, c := range changes {

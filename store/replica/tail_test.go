@@ -38,12 +38,12 @@ func TestAReaderIsWokenForItsFamiliesAndBeforeItLosesTheTail(t *testing.T) {
 	var rs readers
 	all, _ := rs.subscribe(nil)
 	some, _ := rs.subscribe([]store.Family{7, 8})
-	rs.tell([]store.Change{{Keys: []store.Key{{Family: 1}}}})
+	rs.notify([]store.Change{{Keys: []store.Key{{Family: 1}}}})
 	if len(all) != 1 || len(some) != 0 {
 		t.Errorf("signals of another family: %d for the reader of all, %d for the other", len(all), len(some))
 	}
 	for _, keys := range [][]store.Key{{{Family: 1}, {Family: 8}}, make([]store.Key, tailKeys/2)} {
-		if rs.tell([]store.Change{{Keys: keys}}); len(some) == 0 {
+		if rs.notify([]store.Change{{Keys: keys}}); len(some) == 0 {
 			t.Fatalf("not woken by %d keys", len(keys))
 		}
 		<-some

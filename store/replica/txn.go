@@ -39,7 +39,7 @@ type txn struct {
 // staged is a row that the transaction has read and possibly changed.
 type staged struct {
 	key     store.Key
-	trace   trace
+	summary keySummary
 	next    *staged // an earlier one with the same hash
 	unread  bool
 	row     crdt.Row
@@ -52,9 +52,9 @@ type staged struct {
 // part is what the transaction changes of a partition.
 type part struct {
 	seenBy
-	record *record // a modified copy, or nil
-	grown  tally
-	ends   bool // a dot that it adds has ended a birth
+	record     *record // a modified copy, or nil
+	statsDelta stats
+	ends       bool // a dot that it adds has ended a birth
 }
 
 // fewRows is the size of a map of rows that is cleared quickly.
@@ -69,7 +69,7 @@ func (s *Store) newTxn(snapshot store.Snapshot) *txn {
 	}
 	if cap(t.slab) > max(fewRows, 16*len(t.rows)) { // clear would go through all that the map has ever needed
 		for i := range t.slab {
-			delete(t.rows, t.slab[i].trace.hash)
+			delete(t.rows, t.slab[i].summary.hash)
 		}
 	}
 	clear(t.rows)
@@ -129,28 +129,28 @@ func (t *txn) peek(p store.Partition) *record {
 // stores reports whether writes of the partition are kept here.
 func (t *txn) stores(p store.Partition) bool { return t.s.stores(p) && !t.peek(p).dropping }
 
-// grow returns the change of the partition's tally, for modification.
-func (t *txn) grow(p store.Partition) *tally { return &t.part(p).grown }
+// statsDelta returns the change of the partition's stats, for modification.
+func (t *txn) statsDelta(p store.Partition) *stats { return &t.part(p).statsDelta }
 
 // stage returns the row of a key, which may be unread.
 func (t *txn) stage(k store.Key) *staged {
-	trace := t.s.traceOf(k)
-	first := t.rows[trace.hash]
+	summary := t.s.summarize(k)
+	first := t.rows[summary.hash]
 	for r := first; r != nil; r = r.next {
 		if r.key == k {
 			return r
 		}
 	}
-	t.slab = append(t.slab, staged{key: k, trace: trace, next: first, unread: true})
+	t.slab = append(t.slab, staged{key: k, summary: summary, next: first, unread: true})
 	r := &t.slab[len(t.slab)-1]
-	t.rows[trace.hash] = r
+	t.rows[summary.hash] = r
 	return r
 }
 
 // load reads the unread among rows. The processor looks up many in the filter at a time.
 func (t *txn) load(p store.Partition, rows ...*staged) (err error) {
 	for _, r := range rows {
-		if r.unread && !t.s.young.lacks(p, r.trace) {
+		if r.unread && !t.s.keyFilter.absent(p, r.summary) {
 			if r.row, r.size, err = readRow(t.snapshot, r.key); err != nil {
 				return err
 			}
@@ -169,7 +169,7 @@ func (t *txn) read(k store.Key) (*staged, error) {
 // drop deletes a row without reading it. Later work in the transaction does not find it.
 func (t *txn) drop(k store.Key) {
 	r := t.stage(k)
-	*r = staged{key: k, trace: r.trace, next: r.next}
+	*r = staged{key: k, summary: r.summary, next: r.next}
 	t.stale = append(t.stale, k)
 	t.batch.Delete(dataKey(k))
 	if t.s.cfg.Indexed(k.Family) {
@@ -244,7 +244,7 @@ func (t *txn) coordinate(l *localWrite) (delta, error) {
 	}
 	for i, r := range t.named {
 		m := &w.Mutations[i]
-		if unseen := l.blind || !r.row.Exists(); l.asHint && unseen && (m.Op != store.Put || m.If == store.IfExists) {
+		if unseen := l.lacksSession || !r.row.Exists(); l.asHint && unseen && (m.Op != store.Put || m.If == store.IfExists) {
 			return delta{}, store.ErrUnavailable // the owners may have the row, or a newer one
 		}
 		if m.If == store.IfAbsent && r.row.Exists() {
@@ -400,7 +400,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 		keys[i], of.ends = r.key, of.ends || len(r.ended) > 0
 	}
 	of.adding.Add(d)
-	of.grown.logged++
+	of.statsDelta.logged++
 	t.batch.Put(t.keep(appendDotKey(t.bytes, p, d)), t.keep(appendTouched(t.bytes, wire.Packed(), rows)))
 	t.changes = append(t.changes, store.Change{Partition: p, Dot: d, Keys: keys})
 }
@@ -410,7 +410,7 @@ func (t *txn) enter(p store.Partition, d causal.Dot, rows []touched) {
 func (t *txn) finish(after uint64) {
 	for _, r := range t.dirty { // by itself, for the same reason as in load
 		if !r.row.IsZero() {
-			t.s.young.add(t.s.partitionOf(r.key.Slot), r.trace)
+			t.s.keyFilter.add(t.s.partitionOf(r.key.Slot), r.summary)
 		}
 	}
 	for _, r := range t.dirty {
@@ -438,7 +438,7 @@ func (t *txn) finish(after uint64) {
 
 func (t *txn) put(k store.Key, r *staged) {
 	of := t.part(t.s.partitionOf(k.Slot))
-	grown := &of.grown
+	change := &of.statsDelta
 	r.row = r.row.Settle(&of.seenBy)
 	size := 0
 	switch key := t.keep(append(dataPrefix(t.bytes, k.Slot, k.Family), k.Sort...)); {
@@ -449,9 +449,9 @@ func (t *txn) put(k store.Key, r *staged) {
 	case r.size > 0:
 		t.batch.Delete(key)
 	}
-	grown.bytes += int64(size - r.size)
-	grown.rows += one(size > 0) - one(r.size > 0)
-	grown.marks += one(len(r.row.Removed) > 0) - one(r.marked)
+	change.bytes += int64(size - r.size)
+	change.rows += one(size > 0) - one(r.size > 0)
+	change.marks += one(len(r.row.Removed) > 0) - one(r.marked)
 	switch {
 	case !t.s.cfg.Indexed(k.Family):
 	case r.row.Exists():

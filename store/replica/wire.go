@@ -74,7 +74,7 @@ func localError(err error) error {
 		if remote.Code == p2p.CodeUnsupported { // its build lacks the handler, or has not registered it yet
 			return wire.ErrNotServing
 		}
-		if remote.Code == errShunned.Code { // it has done nothing, so another may be asked
+		if remote.Code == errBanned.Code { // it has done nothing, so another may be asked
 			return wire.ErrNotServing
 		}
 	}

@@ -11,14 +11,14 @@ import (
 
 // localWrite is a client's write that this node coordinates.
 type localWrite struct {
-	partition store.Partition
-	write     store.Write
-	restore   *backup.Step // rows of a backup, instead of write
-	bytes     int64
-	urgency   urgency
-	asHint    bool          // this node does not own the partition
-	blind     bool          // and lacks writes of the client's session
-	done      chan struct{} // closed when the fields below are final
+	partition    store.Partition
+	write        store.Write
+	restore      *backup.Step // rows of a backup, instead of write
+	bytes        int64
+	urgency      urgency
+	asHint       bool          // this node does not own the partition
+	lacksSession bool          // and lacks writes of the client's session
+	done         chan struct{} // closed when the fields below are final
 
 	delta    delta
 	delivery *delivery

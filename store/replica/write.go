@@ -45,7 +45,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 		order = s.serialOrder(p)
 	}
 	var receipt store.Receipt
-	err = errAllAway
+	err = errNoOwnerReachable
 	if s.anyOwner(p) {
 		receipt, err = job[store.Receipt]{
 			s: s, op: OpWrite, partition: p, order: order,
@@ -60,7 +60,7 @@ func (s *Store) Write(ctx context.Context, w store.Write) (store.Receipt, error)
 			},
 		}.run(ctx)
 	}
-	if errors.Is(err, errAllAway) && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
+	if errors.Is(err, errNoOwnerReachable) && !s.placement.Load().own[p] && !s.membership.Leaving() && !s.cfg.Edge {
 		receipt, err = s.asHint(ctx, p, w, size, d, durability)
 	}
 	if err == nil || errors.Is(err, store.ErrDurability) || errors.Is(err, store.ErrExists) {
@@ -128,7 +128,7 @@ func (s *Store) writeHere(ctx context.Context, p store.Partition, w store.Write,
 	// A row that this node has not received cannot be updated, and conditions on it would
 	// be evaluated wrongly, so wait as a read would.
 	d.Quorum = false
-	if err := s.meet(ctx, p, d); err != nil {
+	if err := s.awaitDemand(ctx, p, d); err != nil {
 		return store.Receipt{}, err
 	}
 	if err := s.awaitProof(ctx, p); err != nil {
@@ -200,8 +200,8 @@ func (s *Store) waitCopies(ctx context.Context, receipt store.Receipt, d *delive
 			receipt, _ = s.waitCopies(ctx, receipt, d, store.Default)
 			return receipt, store.ErrDurability
 		}
-		enlisted := possible < wanted && !ownersOnly && s.enlist(d, wanted-possible)
-		if have >= wanted || have >= possible && !enlisted { // nothing to wait for
+		requested := possible < wanted && !ownersOnly && s.requestHintHolders(d, wanted-possible)
+		if have >= wanted || have >= possible && !requested { // nothing to wait for
 			return receipt, enough(have, wanted, durability)
 		}
 		if d.wakesSoon() {

@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// consignmentBytes bounds the estimated size of the writes in one request.
-	consignmentBytes = 2 * store.MaxWrite
-	// singleWriters bounds the concurrent writes of a consignment that are made one by one.
+	// maxGroupBytes bounds the estimated size of the writes in one request.
+	maxGroupBytes = 2 * store.MaxWrite
+	// singleWriters bounds the concurrent writes of a writeGroup that are made one by one.
 	singleWriters = 64
-	// deathNotice is about how long the failure detector takes.
-	deathNotice = 1500 * time.Millisecond
+	// detectionTime is about how long the failure detector takes.
+	detectionTime = 1500 * time.Millisecond
 )
 
-// consignment is the writes of one call of WriteMany that go to one coordinator or, if node is "",
+// writeGroup is the writes of one call of WriteMany that go to one coordinator or, if node is "",
 // that are made one by one.
-type consignment struct {
+type writeGroup struct {
 	node   p2p.NodeID
 	writes []store.Write
 	places []int // of the writes in the call
@@ -36,7 +36,7 @@ type consignment struct {
 func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, done func(int, error)) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	for _, c := range s.consign(ws) {
+	for _, c := range s.groupWrites(ws) {
 		all.Go(func() {
 			applied, err := s.writeAt(ctx, c, urgent)
 			singles, _ := groupWithLimit(ctx, singleWriters)
@@ -56,9 +56,9 @@ func (s *Store) WriteMany(ctx context.Context, ws []store.Write, urgent bool, do
 	}
 }
 
-// consign divides writes among their coordinators.
-func (s *Store) consign(ws []store.Write) (all []*consignment) {
-	coordinator, open := s.coordinators(), map[p2p.NodeID]*consignment{}
+// groupWrites divides writes among their coordinators.
+func (s *Store) groupWrites(ws []store.Write) (all []*writeGroup) {
+	coordinator, open := s.coordinators(), map[p2p.NodeID]*writeGroup{}
 	for i, w := range ws {
 		var node p2p.NodeID
 		p, size, err := s.checkWrite(w)
@@ -66,8 +66,8 @@ func (s *Store) consign(ws []store.Write) (all []*consignment) {
 			node = coordinator(p)
 		}
 		c := open[node]
-		if c == nil || c.bytes+size > consignmentBytes {
-			c = &consignment{node: node}
+		if c == nil || c.bytes+size > maxGroupBytes {
+			c = &writeGroup{node: node}
 			open[node], all = c, append(all, c)
 		}
 		c.writes, c.places, c.bytes = append(c.writes, w), append(c.places, i), c.bytes+size
@@ -85,7 +85,7 @@ func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
 	}
 	at, _ := slices.BinarySearch(place.owners, s.cfg.Self)
 	order := slices.DeleteFunc(slices.Concat(place.owners[at:], place.owners[:at]), func(node p2p.NodeID) bool {
-		return !s.alive(node) || s.couriers.failedLately(node, now) || s.cfg.Router.Ejected(OpWrite, node)
+		return !s.alive(node) || s.senders.failedLately(node, now) || s.cfg.Router.Ejected(OpWrite, node)
 	})
 	return func(p store.Partition) p2p.NodeID {
 		if s.serves(p) {
@@ -95,9 +95,9 @@ func (s *Store) coordinators() func(store.Partition) p2p.NodeID {
 	}
 }
 
-// writeAt has the writes of a consignment coordinated, and reports which were applied; nil means
+// writeAt has the writes of a writeGroup coordinated, and reports which were applied; nil means
 // none. After an error any of them may have been.
-func (s *Store) writeAt(ctx context.Context, c *consignment, urgent bool) (applied []bool, err error) {
+func (s *Store) writeAt(ctx context.Context, c *writeGroup, urgent bool) (applied []bool, err error) {
 	switch c.node {
 	case "":
 		return nil, nil
@@ -106,8 +106,8 @@ func (s *Store) writeAt(ctx context.Context, c *consignment, urgent bool) (appli
 	}
 	within, cancel := context.WithTimeout(ctx, writeAttempt)
 	defer cancel()
-	defer time.AfterFunc(deathNotice, func() {
-		if !s.alive(c.node) || s.couriers.failedLately(c.node, time.Now()) {
+	defer time.AfterFunc(detectionTime, func() {
+		if !s.alive(c.node) || s.senders.failedLately(c.node, time.Now()) {
 			cancel()
 		}
 	}).Stop()
@@ -117,13 +117,13 @@ func (s *Store) writeAt(ctx context.Context, c *consignment, urgent bool) (appli
 		return applied, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case errors.Is(err, p2p.ErrTooLarge), passOver(err) && !errors.Is(err, p2p.ErrLost):
+	case errors.Is(err, p2p.ErrTooLarge), retryable(err) && !errors.Is(err, p2p.ErrLost):
 		for _, w := range c.writes {
 			s.refusals.note(c.node, s.partitionOf(w.Mutations[0].Key.Slot), time.Now())
 		}
 		return nil, nil
 	}
-	s.couriers.failed(c.node, time.Now())
+	s.senders.failed(c.node, time.Now())
 	return nil, store.ErrUncertain // as in writeRemote, no other owner may be tried
 }
 
@@ -201,7 +201,7 @@ func (r writesRequest) decode() (ws []store.Write, err error) {
 		for j, m := range ms {
 			var k store.Key
 			k, rest, err = keys.Consume(rest)
-			if bytes += len(k.Sort); err != nil || bytes > consignmentBytes {
+			if bytes += len(k.Sort); err != nil || bytes > maxGroupBytes {
 				return nil, wire.ErrMalformed
 			}
 			ws[i].Mutations[j] = store.Mutation{Key: k, Op: m.Op, If: m.If, Value: m.Value, Fields: m.Fields, Ends: m.Ends}

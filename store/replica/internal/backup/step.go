@@ -36,25 +36,25 @@ func (s Step) Changes(dot causal.Dot, read func(store.Key) (crdt.Row, error)) (c
 		if err != nil {
 			return nil, 0, err
 		}
-		if lacks(stored, e.Row, s.birth) {
-			changes = append(changes, store.Entry{Key: e.Key, Row: reborn(e.Row, s.birth, dot)})
+		if needsBirth(stored, e.Row, s.birth) {
+			changes = append(changes, store.Entry{Key: e.Key, Row: recreateBirth(e.Row, s.birth, dot)})
 			newest = max(newest, e.Row.Time())
 		}
 	}
 	return changes, newest, nil
 }
 
-// lacks reports whether a row has exactly those births of its backup that precede the
+// needsBirth reports whether a row has exactly those births of its backup that precede the
 // given one. Otherwise that birth exists already, or the row has been replaced.
-func lacks(stored, saved crdt.Row, birth int) bool {
+func needsBirth(stored, saved crdt.Row, birth int) bool {
 	return len(stored.Births) == birth && !slices.ContainsFunc(stored.Births, func(b crdt.Birth) bool {
 		return !slices.ContainsFunc(saved.Births, func(o crdt.Birth) bool { return b.Time == o.Time && bytes.Equal(b.Value, o.Value) })
 	})
 }
 
-// reborn returns the change that creates a birth of a backup's row again under a new dot,
+// recreateBirth returns the change that creates a birth of a backup's row again under a new dot,
 // with its fields and counters.
-func reborn(saved crdt.Row, birth int, dot causal.Dot) crdt.Row {
+func recreateBirth(saved crdt.Row, birth int, dot causal.Dot) crdt.Row {
 	old := saved.Births[birth]
 	change := crdt.Row{Births: []crdt.Birth{{Dot: dot, Time: old.Time, Value: old.Value}}}
 	for _, f := range saved.Fields {

@@ -24,13 +24,13 @@ func TestABirthComesBackWithItsTimeItsFieldsAndItsSum(t *testing.T) {
 	}
 	var row crdt.Row
 	for i := range saved.Births {
-		if !lacks(row, saved, i) {
+		if !needsBirth(row, saved, i) {
 			t.Fatalf("birth %d passes for there", i)
 		}
-		change := reborn(saved, i, causal.Dot{Replica: 7, Seq: uint64(i + 1)})
+		change := recreateBirth(saved, i, causal.Dot{Replica: 7, Seq: uint64(i + 1)})
 		row = crdt.Merge(row, causal.Nothing{}, change, causal.Nothing{})
 	}
-	if lacks(row, saved, 0) || lacks(row, saved, 1) {
+	if needsBirth(row, saved, 0) || needsBirth(row, saved, 1) {
 		t.Error("a restored row passes for one that lacks a birth")
 	}
 	first, _ := row.First()
@@ -59,7 +59,7 @@ func TestARowThatAnotherWroteIsNotRestored(t *testing.T) {
 	t.Parallel()
 	saved := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 1, Seq: 5}, Time: 50}}}
 	other := crdt.Row{Births: []crdt.Birth{{Dot: causal.Dot{Replica: 7, Seq: 1}, Time: 51}}}
-	if lacks(other, saved, 0) {
+	if needsBirth(other, saved, 0) {
 		t.Error("it passes for absent")
 	}
 }

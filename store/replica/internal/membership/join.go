@@ -88,14 +88,14 @@ func (mg *Manager) advance() (again time.Duration, err error) {
 		m = ring.Member{Node: mg.cfg.Self, State: ring.Joining, Epoch: 1}
 		mg.describe(&m)
 	case mg.leaving.begun() && m.State == ring.Gone:
-		return leaveRetry, mg.concludeLeaving()
+		return leaveRetry, mg.finishLeaving()
 	case m.State == ring.Gone:
 		mg.cfg.Log.Info("this node was forgotten; rejoining")
 		m.State, m.Epoch = ring.Joining, m.Epoch+1
 		mg.describe(&m)
 	case m.State == ring.Leaving:
 		mg.leaving.begin()
-		if !mg.succeeded(v) {
+		if !mg.successorsReady(v) {
 			return leaveRetry, nil
 		}
 		m.State = ring.Gone

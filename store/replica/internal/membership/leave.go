@@ -98,15 +98,15 @@ func (mg *Manager) Forget(id p2p.NodeID) error {
 	return mg.adopt(v)
 }
 
-// succeeded reports whether this node can leave the ring: the nodes that will own its
+// successorsReady reports whether this node can leave the ring: the nodes that will own its
 // partitions store them already and have caught up.
-func (mg *Manager) succeeded(v *ring.View) bool {
+func (mg *Manager) successorsReady(v *ring.View) bool {
 	without := v.Clone()
 	m, _ := without.Member(mg.cfg.Self)
 	m.State = ring.Gone
 	without.Set(m)
 	next := ring.New(without)
-	heirs := map[p2p.NodeID][]store.Partition{}
+	successors := map[p2p.NodeID][]store.Partition{}
 	now, ownsAny := mg.node.Ring(), false
 	for i := range now.Partitions() {
 		p := store.Partition(i)
@@ -116,23 +116,23 @@ func (mg *Manager) succeeded(v *ring.View) bool {
 		ownsAny = true
 		for _, o := range next.Owners(p) {
 			if mg.node.Alive(o) || !now.Owns(o, p) {
-				heirs[o] = append(heirs[o], p)
+				successors[o] = append(successors[o], p)
 			}
 		}
 	}
-	for heir, ps := range heirs {
-		if !mg.node.PeerCaughtUp(heir, ps) {
+	for successor, ps := range successors {
+		if !mg.node.PeerCaughtUp(successor, ps) {
 			return false
 		}
 	}
-	return (len(heirs) > 0 || !ownsAny) && mg.cfg.Attachments.HandedOver(next, false)
+	return (len(successors) > 0 || !ownsAny) && mg.cfg.Attachments.HandedOver(next, false)
 }
 
-// concludeLeaving closes Left when the owners have everything that is stored here and at
+// finishLeaving closes Left when the owners have everything that is stored here and at
 // least one other member has the view in which this node is gone, since gossip may have
 // lost it. This node no longer coordinates writes; it waits for those in
 // progress.
-func (mg *Manager) concludeLeaving() error {
+func (mg *Manager) finishLeaving() error {
 	if err := mg.node.FinishWrites(); err != nil {
 		return err
 	}

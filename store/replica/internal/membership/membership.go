@@ -72,7 +72,7 @@ type Manager struct {
 	topic p2p.Topic
 
 	adopting chan struct{} // a lock on changes of the view, held by sending
-	doubts   doubts
+	diverged peerSet
 	leaving  leaving
 	draining atomic.Bool
 }

@@ -109,7 +109,7 @@ func (mg *Manager) Exchange(ctx context.Context, peer p2p.NodeID) error {
 	if err := mg.adopt(v); err != nil {
 		return err
 	}
-	mg.doubts.settle(peer)
+	mg.diverged.remove(peer)
 	return nil
 }
 
@@ -118,22 +118,22 @@ func (mg *Manager) Exchange(ctx context.Context, peer p2p.NodeID) error {
 func (mg *Manager) Notice(peer p2p.NodeID, digest uint64) bool {
 	differs := mg.node.Ring().Digest() != digest && mg.node.Alive(peer)
 	if differs {
-		mg.doubts.note(peer)
+		mg.diverged.add(peer)
 	}
 	return differs
 }
 
 // Diverged reports whether a reachable member is known to have another view.
-func (mg *Manager) Diverged() bool { return mg.doubts.any(mg.node.Alive) }
+func (mg *Manager) Diverged() bool { return mg.diverged.anyAlive(mg.node.Alive) }
 
-// doubts has the members that are known to have had a different ring view, until views
+// peerSet has the members that are known to have had a different ring view, until views
 // are exchanged with them.
-type doubts struct {
+type peerSet struct {
 	mu    sync.Mutex
 	peers map[p2p.NodeID]bool
 }
 
-func (d *doubts) note(peer p2p.NodeID) {
+func (d *peerSet) add(peer p2p.NodeID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.peers == nil {
@@ -142,14 +142,14 @@ func (d *doubts) note(peer p2p.NodeID) {
 	d.peers[peer] = true
 }
 
-func (d *doubts) settle(peer p2p.NodeID) {
+func (d *peerSet) remove(peer p2p.NodeID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.peers, peer)
 }
 
-// any reports whether one of them can be reached. It removes those that cannot.
-func (d *doubts) any(alive func(p2p.NodeID) bool) bool {
+// anyAlive reports whether one of them can be reached. It removes those that cannot.
+func (d *peerSet) anyAlive(alive func(p2p.NodeID) bool) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for peer := range d.peers {

@@ -26,8 +26,8 @@ const (
 	subscriptionPause = time.Second
 	// A lease that is in use is renewed when no more than renewAhead of it is left.
 	renewAhead = LeaseTime / 4
-	// Row groups share 2^voidedBits counters. Those that share one are voided together.
-	voidedBits = 18
+	// Row groups share 2^counterBits counters. Those that share one are invalidated together.
+	counterBits = 18
 	// maxUnwanted bounds the row groups that one renewal gives up.
 	maxUnwanted = 4096
 )
@@ -35,8 +35,8 @@ const (
 // subscription lets caches keep rows of a partition that this node does not store.
 type subscription struct {
 	from   atomic.Pointer[source]        // nil if there is no subscription
-	term   atomic.Uint64                 // the clock when all that was cached became void
-	after  atomic.Uint64                 // the clock at this node's last write: only a later round counts
+	term   atomic.Uint64                 // the clock when all that was cached became invalid
+	after  atomic.Uint64                 // the clock at this node's last write: only a later renewal counts
 	vector atomic.Pointer[causal.Vector] // writes whose changes have arrived; may be nil
 	until  time.Time                     // the end of the subscription, or of the pause after it; guarded by Subscriber.mu
 }
@@ -44,26 +44,26 @@ type subscription struct {
 // source is an owner whose feed this node follows.
 type source struct {
 	node     p2p.NodeID
-	heard    atomic.Uint64 // the number of the last round that it has answered
-	after    atomic.Uint64 // the clock at the last gap in the feed: only a later round counts
+	answered atomic.Uint64 // the number of the last renewal that it has answered
+	after    atomic.Uint64 // the clock at the last gap in the feed: only a later renewal counts
 	lease    atomic.Int64  // the end of the lease, as the time since the store started
-	renewing atomic.Bool   // a round is running or waiting
+	renewing atomic.Bool   // a renewal is running or waiting
 
 	// applying is held while feed, next and confirmed change, and is taken before Subscriber.mu.
 	applying  sync.Mutex
 	feed      atomic.Uint64 // 0 if there is none
 	next      atomic.Uint64 // the position up to which the feed is applied
-	confirmed uint64        // the position that the last round has reported
+	confirmed uint64        // the position that the last renewal has reported
 
 	// The rest is guarded by Subscriber.mu.
 	partitions       []store.Partition
-	running, waiting *round            // either may be nil
-	wanted           []store.Partition // whose vectors the next round asks for
-	unwanted         map[Group]bool    // which the next round gives up
+	running, waiting *renewal          // either may be nil
+	wanted           []store.Partition // whose vectors the next renewal asks for
+	unwanted         map[Group]bool    // which the next renewal gives up
 }
 
-// round is one renewal of a lease. All who wait when it begins share it.
-type round struct {
+// renewal is one renewal of a lease. All who wait when it begins share it.
+type renewal struct {
 	number  uint64 // 0 until it begins
 	began   time.Duration
 	overdue time.Time
@@ -116,8 +116,8 @@ type Subscriber struct {
 
 	subscriptions []subscription             // by partition
 	commits       atomic.Uint64              // the position of local changes in the cache
-	clock         atomic.Uint64              // ticks for each round, and each term of a subscription
-	groups        []atomic.Uint32            // how often row groups were voided
+	clock         atomic.Uint64              // ticks for each renewal, and each term of a subscription
+	groups        []atomic.Uint32            // how often row groups were invalidated
 	slots         [store.Slots]atomic.Uint32 // how often any group of a slot was
 
 	mu      sync.Mutex
@@ -128,7 +128,7 @@ type Subscriber struct {
 func NewSubscriber(cfg Config) *Subscriber {
 	return &Subscriber{
 		cfg: cfg, cluster: cfg.Cluster, cache: cfg.Cache, started: time.Now(),
-		groups: make([]atomic.Uint32, 1<<voidedBits), sources: map[p2p.NodeID]*source{},
+		groups: make([]atomic.Uint32, 1<<counterBits), sources: map[p2p.NodeID]*source{},
 	}
 }
 
@@ -163,7 +163,7 @@ func (s *Subscriber) Committed(changed []store.Key, rowOf func(store.Key) crdt.R
 func (s *Subscriber) Wrote(p store.Partition) { s.subscriptions[p].after.Store(s.clock.Load()) }
 
 func (s *Subscriber) counter(g Group) *atomic.Uint32 {
-	return &s.groups[uint32(g)*0x9e3779b1>>(32-voidedBits)] // Fibonacci hashing
+	return &s.groups[uint32(g)*0x9e3779b1>>(32-counterBits)] // Fibonacci hashing
 }
 
 // Invalidate changes the version of a row group, so that nothing cached of it is used again.
@@ -236,9 +236,9 @@ func (s *Subscriber) Poll(ctx context.Context, slot store.Slot) (subscribed, pen
 	return subscribed, r != nil
 }
 
-// subscribed reports whether caches may answer a request for a slot, or else returns the round after
+// subscribed reports whether caches may answer a request for a slot, or else returns the renewal after
 // which they may, if there is any.
-func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *round) {
+func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *renewal) {
 	r, place := store.RequestOf(ctx), s.cluster.Ring()
 	if !r.AllowsSubscriptions() || place == nil {
 		return false, nil
@@ -262,30 +262,30 @@ func (s *Subscriber) subscribed(ctx context.Context, slot store.Slot) (bool, *ro
 	if lacks && len(from.wanted) < wire.MaxVectors && !slices.Contains(from.wanted, p) {
 		from.wanted = append(from.wanted, p)
 	}
-	if from.heard.Load() > began || from.late() { // a request waits for each source once
+	if from.answered.Load() > began || from.late() { // a request waits for each source once
 		return !lacks && s.leased(from, l, r), nil
 	}
-	return false, s.roundAfter(from, began)
+	return false, s.renewalAfter(from, began)
 }
 
 // leased reports whether a source was heard of recently enough for a request: since the request began or, if that
 // only reads, within the lease. It renews a lease that is about to end.
 func (s *Subscriber) leased(from *source, l *subscription, r *store.Request) bool {
-	heard := from.heard.Load()
-	if heard <= max(from.after.Load(), l.after.Load()) {
+	answered := from.answered.Load()
+	if answered <= max(from.after.Load(), l.after.Load()) {
 		return false
 	}
 	left := time.Duration(from.lease.Load()) - time.Since(s.started)
 	if left > 0 && left < renewAhead {
 		s.renewSoon(from)
 	}
-	return left > 0 && !r.Writes || heard > r.Began(s.clock.Load())
+	return left > 0 && !r.Writes || answered > r.Began(s.clock.Load())
 }
 
-// renewSoon begins a round, unless there is one. The caller may hold Subscriber.mu.
+// renewSoon begins a renewal, unless there is one. The caller may hold Subscriber.mu.
 func (s *Subscriber) renewSoon(from *source) {
 	if from.renewing.CompareAndSwap(false, true) {
-		s.cfg.Spawn(func(ctx context.Context) { s.runRounds(ctx, from) })
+		s.cfg.Spawn(func(ctx context.Context) { s.runRenewals(ctx, from) })
 	}
 }
 
@@ -318,13 +318,13 @@ func (s *Subscriber) SourceFor(ctx context.Context, p store.Partition) p2p.NodeI
 		return ""
 	}
 	from := s.subscriptions[p].from.Load()
-	if from == nil || time.Since(s.started) >= time.Duration(from.lease.Load()) && from.heard.Load() <= r.Began(s.clock.Load()) {
+	if from == nil || time.Since(s.started) >= time.Duration(from.lease.Load()) && from.answered.Load() <= r.Began(s.clock.Load()) {
 		return ""
 	}
 	return from.node
 }
 
-// restart voids what was cached, and goes on with a source, which may be nil.
+// restart invalidates what was cached, and goes on with a source, which may be nil.
 func (s *Subscriber) restart(l *subscription, from *source) {
 	l.vector.Store(nil)
 	l.from.Store(from)
@@ -333,45 +333,45 @@ func (s *Subscriber) restart(l *subscription, from *source) {
 
 func (from *source) late() bool { return from.running != nil && time.Now().After(from.running.overdue) }
 
-// roundAfter returns a round whose number is higher than some. The caller holds Subscriber.mu.
-func (s *Subscriber) roundAfter(from *source, number uint64) *round {
+// renewalAfter returns a renewal whose number is higher than some. The caller holds Subscriber.mu.
+func (s *Subscriber) renewalAfter(from *source, number uint64) *renewal {
 	if from.running != nil && from.running.number > number {
 		return from.running
 	}
 	if from.waiting == nil {
-		from.waiting = &round{done: make(chan struct{})}
+		from.waiting = &renewal{done: make(chan struct{})}
 	}
 	s.renewSoon(from)
 	return from.waiting
 }
 
-// runRounds renews the lease of a source until nobody waits for that.
-func (s *Subscriber) runRounds(ctx context.Context, from *source) {
+// runRenewals renews the lease of a source until nobody waits for that.
+func (s *Subscriber) runRenewals(ctx context.Context, from *source) {
 	for more := true; more; {
-		request := s.beginRound(from)
+		request := s.beginRenewal(from)
 		reply, err := s.cluster.Renew(ctx, from.node, request)
 		if err != nil || len(reply.Vectors) != len(request.Vectors) {
 			reply = RenewReply{} // which serves nothing
 		}
-		more = s.endRound(from, request, &reply)
+		more = s.endRenewal(from, request, &reply)
 	}
 }
 
-func (s *Subscriber) beginRound(from *source) RenewRequest {
+func (s *Subscriber) beginRenewal(from *source) RenewRequest {
 	overdue := time.Now().Add(s.cluster.Patience())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	request := RenewRequest{Feed: from.feed.Load(), From: from.next.Load(), Vectors: from.wanted, Unwanted: slices.Sorted(maps.Keys(from.unwanted))}
 	clear(from.unwanted)
 	if from.running, from.waiting, from.wanted = from.waiting, nil, nil; from.running == nil {
-		from.running = &round{done: make(chan struct{})}
+		from.running = &renewal{done: make(chan struct{})}
 	}
 	from.running.number, from.running.began, from.running.overdue = s.clock.Add(1), time.Since(s.started), overdue
 	return request
 }
 
-// endRound applies a reply, and reports whether another round waits.
-func (s *Subscriber) endRound(from *source, request RenewRequest, reply *RenewReply) bool {
+// endRenewal applies a reply, and reports whether another renewal waits.
+func (s *Subscriber) endRenewal(from *source, request RenewRequest, reply *RenewReply) bool {
 	continued := s.applyFeed(from, reply.Changes)
 	from.applying.Lock()
 	defer from.applying.Unlock()
@@ -402,7 +402,7 @@ func (s *Subscriber) endRound(from *source, request RenewRequest, reply *RenewRe
 		from.lease.Store(0)
 	} else {
 		from.lease.Store(int64(from.running.began + LeaseTime))
-		from.heard.Store(from.running.number)
+		from.answered.Store(from.running.number)
 	}
 	close(from.running.done)
 	from.running = nil

@@ -9,39 +9,39 @@ import (
 )
 
 const (
-	aloneGrace = 3 * time.Second  // after this an owner that reaches no other serves what it has
-	patience   = 10 * time.Second // after this an owner that is alive but does not answer is not waited for
+	aloneGrace     = 3 * time.Second  // after this an owner that reaches no other serves what it has
+	silenceTimeout = 10 * time.Second // after this an owner that is alive but does not answer is not waited for
 )
 
-// trustsOf returns the current generation of each partition's copy (see
-// partition.trusts).
-func (s *Store) trustsOf(ps []store.Partition) []int {
+// generationsOf returns the current generation of each partition's copy (see
+// partition.generation).
+func (s *Store) generationsOf(ps []store.Partition) []int {
 	out := make([]int, len(ps))
 	for i, p := range ps {
-		out[i] = s.partitions[p].trust()
+		out[i] = s.partitions[p].currentGeneration()
 	}
 	return out
 }
 
 // noteCovered records that this node has everything that a peer had of some partitions.
-// The generations in trusts are those of the copies when the peer was asked; incomplete
+// The generations are those of the copies when the peer was asked; incomplete
 // has the partitions whose copy at the peer was never complete.
-func (s *Store) noteCovered(peer p2p.NodeID, ps []store.Partition, trusts []int, incomplete []store.Partition) {
+func (s *Store) noteCovered(peer p2p.NodeID, ps []store.Partition, generations []int, incomplete []store.Partition) {
 	for i, id := range ps {
-		s.partitions[id].cover(peer, !slices.Contains(incomplete, id), trusts[i])
+		s.partitions[id].cover(peer, !slices.Contains(incomplete, id), generations[i])
 	}
 }
 
-// trustWhatIsCovered opens partitions to reads once this node has covered the vector of
+// openCaughtUp opens partitions to reads once this node has covered the vector of
 // every reachable owner. An owner that reaches no other for a while serves what it has,
 // as each side of a split network must, unless its copy has never been complete.
-func (s *Store) trustWhatIsCovered() {
+func (s *Store) openCaughtUp() {
 	place := s.placement.Load()
-	w := &completion{done: make(chan error, 1)}
+	w := &completeWork{done: make(chan error, 1)}
 	for i, p := range s.partitions {
-		if trusts := p.trust(); place.hold[i] && !p.ready() && s.isCovered(p, place.sets[i], place.own[i]) {
+		if generation := p.currentGeneration(); place.hold[i] && !p.ready() && s.isCovered(p, place.sets[i], place.own[i]) {
 			w.partitions = append(w.partitions, store.Partition(i))
-			w.trusts = append(w.trusts, trusts)
+			w.generations = append(w.generations, generation)
 		}
 	}
 	if len(w.partitions) == 0 {
@@ -56,7 +56,7 @@ func (s *Store) trustWhatIsCovered() {
 	}
 	for i, id := range w.partitions {
 		if w.opened[i] {
-			s.partitions[id].open(w.trusts[i])
+			s.partitions[id].open(w.generations[i])
 		}
 	}
 	s.progress.raise()
@@ -70,7 +70,7 @@ func (s *Store) isCovered(p *partition, set *ownerSet, own bool) bool {
 	for _, o := range set.owners {
 		if p.covered[o] {
 			met++
-		} else if s.alive(o) && !s.syncing.silentFor(o, now, patience) {
+		} else if s.alive(o) && !s.syncing.silentFor(o, now, silenceTimeout) {
 			return false
 		}
 	}
@@ -82,20 +82,20 @@ func (s *Store) isCovered(p *partition, set *ownerSet, own bool) bool {
 	return met > 0 || len(set.owners) == 0 || alone
 }
 
-// completion is the work of recording that copies are complete.
-type completion struct {
-	partitions []store.Partition
-	trusts     []int  // of each
-	opened     []bool // of each: it is still to be stored, and was not distrusted since
-	done       chan error
+// completeWork is the work of recording that copies are complete.
+type completeWork struct {
+	partitions  []store.Partition
+	generations []int  // of each
+	opened      []bool // of each: it is still to be stored, and was not marked stale since
+	done        chan error
 }
 
-func (w *completion) size() int64      { return 0 }
-func (w *completion) finish(err error) { w.done <- err }
-func (w *completion) add(t *txn) error {
+func (w *completeWork) size() int64      { return 0 }
+func (w *completeWork) finish(err error) { w.done <- err }
+func (w *completeWork) add(t *txn) error {
 	w.opened = make([]bool, len(w.partitions))
 	for i, p := range w.partitions {
-		if !t.stores(p) || t.s.partitions[p].trust() != w.trusts[i] {
+		if !t.stores(p) || t.s.partitions[p].currentGeneration() != w.generations[i] {
 			continue
 		}
 		if rec := t.peek(p); !rec.complete || rec.hinted > 0 {

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	// courierBytes bounds what is queued for a peer. Batches that are dropped are pushed later.
-	courierBytes = 16 << 20
-	// courierRest is the least time that a courier is idle before it ends.
-	courierRest = time.Minute
+	// maxQueuedBytes bounds what is queued for a peer. Batches that are dropped are pushed later.
+	maxQueuedBytes = 16 << 20
+	// senderIdleTime is the least time that a sender is idle before it ends.
+	senderIdleTime = time.Minute
 	// detourTime is the least time that batches for a peer go by gossip after a failure.
 	detourTime = 10 * time.Second
 	// A node is busy once it has sent more than busyRate messages a second, by busyBurst of them.
@@ -25,56 +25,56 @@ const (
 	linger, backgroundLinger = 20 * time.Millisecond, 50 * time.Millisecond
 )
 
-// couriers send batches and acknowledgements. There is one for each peer, so that neither the
+// senders send batches and acknowledgements. There is one for each peer, so that neither the
 // applier nor another peer waits for a connection that takes seconds to fail.
-type couriers struct {
+type senders struct {
 	pace *rate.Limiter // loses a token for each message
 
 	mu      sync.Mutex
-	queues  map[p2p.NodeID]*courier
+	queues  map[p2p.NodeID]*sender
 	detours map[p2p.NodeID]time.Time // since when
 }
 
-func newCouriers() *couriers {
-	return &couriers{
+func newSenders() *senders {
+	return &senders{
 		pace:   rate.NewLimiter(busyRate, 2*busyBurst),
-		queues: map[p2p.NodeID]*courier{}, detours: map[p2p.NodeID]time.Time{},
+		queues: map[p2p.NodeID]*sender{}, detours: map[p2p.NodeID]time.Time{},
 	}
 }
 
-// courier has what is to be sent to one peer. When the first envelope is due, all leave together.
-type courier struct {
+// sender has what is to be sent to one peer. When the first envelope is due, all leave together.
+type sender struct {
 	urgent chan struct{} // signals an envelope that is due now
 	timer  *time.Timer   // fires at due
 
-	// Guarded by couriers.mu.
+	// Guarded by senders.mu.
 	queue []envelope
 	bytes int
 	due   time.Time // zero if the timer is not running
 }
 
 type envelope struct {
-	message []byte
-	of      *delivery // nil for acknowledgements
+	message  []byte
+	delivery *delivery // nil for acknowledgements
 }
 
 // send queues an envelope, unless the queue is full. A busy node may hold it back for the time
 // patience. Close must be waiting for the caller.
 func (s *Store) send(to p2p.NodeID, e envelope, patience time.Duration) {
-	s.couriers.mu.Lock()
-	defer s.couriers.mu.Unlock()
-	c := s.couriers.queues[to]
+	s.senders.mu.Lock()
+	defer s.senders.mu.Unlock()
+	c := s.senders.queues[to]
 	if c == nil {
-		c = &courier{urgent: make(chan struct{}, 1), timer: time.NewTimer(0)}
-		s.couriers.queues[to] = c
-		s.done.Go(func() { s.runCourier(to, c) })
+		c = &sender{urgent: make(chan struct{}, 1), timer: time.NewTimer(0)}
+		s.senders.queues[to] = c
+		s.done.Go(func() { s.runSender(to, c) })
 	}
-	if c.bytes < courierBytes {
+	if c.bytes < maxQueuedBytes {
 		c.queue, c.bytes = append(c.queue, e), c.bytes+len(e.message)+envelopeBytes
 	}
 	switch now := time.Now(); {
-	case patience == 0 || c.bytes >= bundleBytes || s.couriers.pace.TokensAt(now) > busyBurst:
-		c.urge()
+	case patience == 0 || c.bytes >= bundleBytes || s.senders.pace.TokensAt(now) > busyBurst:
+		c.wake()
 	case c.due.IsZero() || now.Add(patience).Before(c.due):
 		c.due = now.Add(patience)
 		c.timer.Reset(patience)
@@ -84,7 +84,7 @@ func (s *Store) send(to p2p.NodeID, e envelope, patience time.Duration) {
 // envelopeBytes is the memory that a queued envelope needs besides its message.
 const envelopeBytes = 64
 
-func (c *courier) urge() {
+func (c *sender) wake() {
 	select {
 	case c.urgent <- struct{}{}:
 	default:
@@ -104,16 +104,16 @@ func (s *Store) requestFlush(p store.Partition) {
 }
 
 // flush sends what is held back for a peer.
-func (c *couriers) flush(peer p2p.NodeID) {
+func (c *senders) flush(peer p2p.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if to := c.queues[peer]; to != nil {
-		to.urge()
+		to.wake()
 	}
 }
 
-// take empties the queue of a courier.
-func (c *couriers) take(from *courier) []envelope {
+// take empties the queue of a sender.
+func (c *senders) take(from *sender) []envelope {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	queue := from.queue
@@ -126,16 +126,16 @@ func (c *couriers) take(from *courier) []envelope {
 	return queue
 }
 
-// runCourier sends envelopes in order.
-func (s *Store) runCourier(to p2p.NodeID, c *courier) {
-	rest := time.NewTicker(courierRest)
+// runSender sends envelopes in order.
+func (s *Store) runSender(to p2p.NodeID, c *sender) {
+	rest := time.NewTicker(senderIdleTime)
 	defer rest.Stop()
 	for used := true; ; {
 		select {
 		case <-c.urgent:
 		case <-c.timer.C:
 		case <-rest.C:
-			if !used && s.couriers.retire(to) {
+			if !used && s.senders.retire(to) {
 				return
 			}
 			used = false
@@ -144,27 +144,27 @@ func (s *Store) runCourier(to p2p.NodeID, c *courier) {
 			return
 		}
 		used = true
-		for queue := s.couriers.take(c); len(queue) > 0; {
+		for queue := s.senders.take(c); len(queue) > 0; {
 			bundle, n := encodeBundle(queue)
-			s.carry(to, bundle, queue[:n])
+			s.sendBundle(to, bundle, queue[:n])
 			queue = queue[n:]
 		}
 	}
 }
 
-// carry sends a bundle. If the peer is hard to reach, the batches go by gossip instead, and only the
+// sendBundle sends a bundle. If the peer is hard to reach, the batches go by gossip instead, and only the
 // acknowledgements are sent directly.
-func (s *Store) carry(to p2p.NodeID, bundle []byte, contents []envelope) {
-	s.couriers.pace.Allow()
+func (s *Store) sendBundle(to p2p.NodeID, bundle []byte, contents []envelope) {
+	s.senders.pace.Allow()
 	if !s.avoids(to) && s.sent(to, s.links.Send(s.ctx, to, protoBundle, bundle)) {
 		return
 	}
 	var acks []envelope
 	for _, e := range contents {
-		if e.of == nil {
+		if e.delivery == nil {
 			acks = append(acks, e)
 		} else {
-			s.gossip(e.of.topic, e.message)
+			s.gossip(e.delivery.topic, e.message)
 		}
 	}
 	if len(acks) > 0 {
@@ -177,12 +177,12 @@ func (s *Store) carry(to p2p.NodeID, bundle []byte, contents []envelope) {
 func (s *Store) sent(to p2p.NodeID, err error) bool {
 	if err != nil {
 		s.log.Debug("a message was not sent", "peer", to.Short(), "error", err)
-		s.couriers.failed(to, time.Now())
+		s.senders.failed(to, time.Now())
 	}
 	return err == nil
 }
 
-func (c *couriers) retire(to p2p.NodeID) bool {
+func (c *senders) retire(to p2p.NodeID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.queues[to].queue) > 0 {
@@ -198,21 +198,21 @@ func (s *Store) direct(set *ownerSet) bool {
 	return !slices.ContainsFunc(set.peers, func(peer p2p.NodeID) bool { return s.avoids(peer) || !s.alive(peer) })
 }
 
-// spread seals a delivery and sends it. Only gossip may have to wait.
-func (s *Store) spread(d *delivery, direct bool) {
+// dispatch seals a delivery and sends it. Only gossip may have to wait.
+func (s *Store) dispatch(d *delivery, direct bool) {
 	s.outbox.seal(d, time.Now())
 	s.metrics.published.Add(float64(len(d.message)))
 	if !direct {
 		s.gossip(d.topic, d.message)
 		return
 	}
-	quickest := d.topic.quickest.Load()
+	fastest := d.topic.fastest.Load()
 	for _, peer := range d.topic.peers {
 		var patience time.Duration
 		switch {
 		case d.urgency == background:
 			patience = backgroundLinger
-		case d.urgency == onePeer && quickest != nil && peer != *quickest:
+		case d.urgency == onePeer && fastest != nil && peer != *fastest:
 			patience = linger
 		}
 		s.send(peer, envelope{d.message, d}, patience)
@@ -227,10 +227,10 @@ func (s *Store) gossip(set *ownerSet, message []byte) {
 
 // avoids reports whether a peer's batches go by gossip, because a message to it has failed and no relay is known.
 func (s *Store) avoids(peer p2p.NodeID) bool {
-	return s.couriers.avoid(peer) && s.links.Via(peer) == ""
+	return s.senders.avoid(peer) && s.links.Via(peer) == ""
 }
 
-func (c *couriers) avoid(peer p2p.NodeID) bool {
+func (c *senders) avoid(peer p2p.NodeID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	_, avoided := c.detours[peer]
@@ -238,21 +238,21 @@ func (c *couriers) avoid(peer p2p.NodeID) bool {
 }
 
 // failedLately reports whether a message to a peer has failed within detourTime.
-func (c *couriers) failedLately(peer p2p.NodeID, now time.Time) bool {
+func (c *senders) failedLately(peer p2p.NodeID, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	since, avoided := c.detours[peer]
 	return avoided && now.Sub(since) < detourTime
 }
 
-func (c *couriers) failed(peer p2p.NodeID, now time.Time) {
+func (c *senders) failed(peer p2p.NodeID, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.detours[peer] = now
 }
 
 // heard records that a peer has reached this node.
-func (c *couriers) heard(peer p2p.NodeID, now time.Time) {
+func (c *senders) heard(peer p2p.NodeID, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if since, avoided := c.detours[peer]; avoided && now.Sub(since) >= detourTime {

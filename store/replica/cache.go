@@ -92,7 +92,7 @@ func (s *Store) Prefetch(ctx context.Context, lists ...[]store.Read) {
 		return
 	}
 	// What its source does not answer is left to the reads that follow.
-	_, _ = many[store.Read, struct{}]{
+	_, _ = batchRead[store.Read, struct{}]{
 		s: s, op: OpScan, asRead: func(r store.Read) store.Read { return r }, answer: func(rowcache.Answer) (none struct{}) { return },
 		local: func(*Store, []store.Read) ([]struct{}, error) { return nil, nil },
 		at:    func(*Store, context.Context, store.Partition, []store.Read) ([]struct{}, error) { return nil, nil },
@@ -165,7 +165,7 @@ type cacheHost struct{ *Store }
 func (h cacheHost) Stores(p store.Partition) bool           { return h.stores(p) }
 func (h cacheHost) Serves(p store.Partition) bool           { return h.serves(p) }
 func (h cacheHost) Vector(p store.Partition) *causal.Vector { return h.partitions[p].snapshot() }
-func (h cacheHost) Patience() time.Duration                 { return knockFactor * h.cfg.Router.HedgeAfter(OpRead) }
+func (h cacheHost) Patience() time.Duration                 { return probeFactor * h.cfg.Router.HedgeAfter(OpRead) }
 
 func (h cacheHost) Choose(p store.Partition) p2p.NodeID {
 	order := h.orderFor(OpRead, p)
@@ -180,11 +180,11 @@ func (h cacheHost) Healthy(node p2p.NodeID) bool {
 }
 
 func (h cacheHost) View(fn func(subscription.Snapshot) error) error {
-	return h.engine.View(func(snapshot store.Snapshot) error { return fn(look{h.Store, snapshot}) })
+	return h.engine.View(func(snapshot store.Snapshot) error { return fn(snapshotReader{h.Store, snapshot}) })
 }
 
 func (h cacheHost) Await(ctx context.Context, needs []wire.PartitionDemand) error {
-	return h.meetAll(ctx, needs)
+	return h.awaitDemands(ctx, needs)
 }
 
 func (h cacheHost) Renew(ctx context.Context, node p2p.NodeID, request subscription.RenewRequest) (reply subscription.RenewReply, err error) {

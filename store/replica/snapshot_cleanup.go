@@ -18,29 +18,29 @@ func (s *Store) finishSnapshot(ctx context.Context, id store.Partition) error {
 		if sn == nil || sn.phase == copying {
 			return nil
 		}
-		w := &snapshotRest{partition: id, done: make(chan error, 1)}
+		w := &snapshotCleanup{partition: id, done: make(chan error, 1)}
 		if err := s.do(ctx, w); err != nil {
 			return fmt.Errorf("partition %d: finishing a snapshot: %w", id, err)
 		}
 	}
 }
 
-// restChunk bounds the keys that one piece of this work processes.
-const restChunk = 2048
+// cleanupChunk bounds the keys that one piece of this work processes.
+const cleanupChunk = 2048
 
-// snapshotRest is one piece of the work after a snapshot. Rows may still mark births as
+// snapshotCleanup is one piece of the work after a snapshot. Rows may still mark births as
 // removed that the new base contains, and the log may have dots that it contains. Both
 // are deleted, since owners that have seen the same writes must store the same bytes.
-type snapshotRest struct {
+type snapshotCleanup struct {
 	partition store.Partition
 	done      chan error
 }
 
-func (w *snapshotRest) size() int64      { return 0 }
-func (w *snapshotRest) finish(err error) { w.done <- err }
-func (w *snapshotRest) wait() error      { return <-w.done }
+func (w *snapshotCleanup) size() int64      { return 0 }
+func (w *snapshotCleanup) finish(err error) { w.done <- err }
+func (w *snapshotCleanup) wait() error      { return <-w.done }
 
-func (w *snapshotRest) add(t *txn) error {
+func (w *snapshotCleanup) add(t *txn) error {
 	sn := t.peek(w.partition).snapshot
 	if sn == nil || sn.phase == copying {
 		return nil
@@ -68,7 +68,7 @@ func (w *snapshotRest) add(t *txn) error {
 }
 
 // settle drops unnecessary marks and returns the key at which it stopped.
-func (w *snapshotRest) settle(t *txn, after []byte) (last []byte, err error) {
+func (w *snapshotCleanup) settle(t *txn, after []byte) (last []byte, err error) {
 	seen := 0
 	err = t.s.scanPartition(t.snapshot, w.partition, after, func(key, value []byte) (bool, error) {
 		seen++
@@ -85,7 +85,7 @@ func (w *snapshotRest) settle(t *txn, after []byte) (last []byte, err error) {
 				return false, err
 			}
 		}
-		if seen < restChunk && t.size() <= t.s.engine.MaxBatch()/3 {
+		if seen < cleanupChunk && t.size() <= t.s.engine.MaxBatch()/3 {
 			return true, nil
 		}
 		last = bytes.Clone(key)
@@ -95,7 +95,7 @@ func (w *snapshotRest) settle(t *txn, after []byte) (last []byte, err error) {
 }
 
 // purge drops log entries that the base contains and returns the key at which it stopped.
-func (w *snapshotRest) purge(t *txn, after []byte) (last []byte, err error) {
+func (w *snapshotCleanup) purge(t *txn, after []byte) (last []byte, err error) {
 	base, seen := t.peek(w.partition).base, 0
 	prefix := dotKey(w.partition, causal.Dot{})[:3]
 	var failed error
@@ -107,9 +107,9 @@ func (w *snapshotRest) purge(t *txn, after []byte) (last []byte, err error) {
 		}
 		if base.Contains(d) && !bytes.Equal(key, after) {
 			t.batch.Delete(bytes.Clone(key))
-			t.grow(w.partition).logged--
+			t.statsDelta(w.partition).logged--
 		}
-		if seen < restChunk {
+		if seen < cleanupChunk {
 			return true
 		}
 		last = bytes.Clone(key)

@@ -15,7 +15,7 @@ import (
 // applied, to be passed to the next call, on this node or any other. In whatever order
 // writes reach the owners, no row is returned twice or missed, except those beyond the
 // limit. The rows have their births, but no values or fields, so that they fit into one message.
-func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (news []store.Entry, now *causal.Vector, err error) {
+func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (entries []store.Entry, now *causal.Vector, err error) {
 	p := s.partitionOf(r.Slot)
 	d := wire.DemandOf(ctx, p)
 	type unseen struct {
@@ -26,13 +26,13 @@ func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (n
 		s: s, op: OpScan, partition: p, order: s.orderFor(OpScan, p),
 		local: func(ctx context.Context) (u unseen, err error) {
 			err = s.readHere(ctx, p, d, func() (err error) {
-				u.rows, u.now, err = s.newsLocal(p, r, seen)
+				u.rows, u.now, err = s.unseenLocal(p, r, seen)
 				return err
 			})
 			return u, err
 		},
 		remote: func(ctx context.Context, node p2p.NodeID) (u unseen, err error) {
-			u.rows, u.now, err = s.newsRemote(ctx, node, p, d, r, seen)
+			u.rows, u.now, err = s.unseenRemote(ctx, node, p, d, r, seen)
 			return u, err
 		},
 	}.run(ctx)
@@ -43,12 +43,12 @@ func (s *Store) News(ctx context.Context, r store.Range, seen *causal.Vector) (n
 	return out.rows, out.now, nil
 }
 
-// newsLocal reads the vector before the rows, so a write that arrives in between is
+// unseenLocal reads the vector before the rows, so a write that arrives in between is
 // returned again.
-func (s *Store) newsLocal(p store.Partition, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
+func (s *Store) unseenLocal(p store.Partition, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
 	now := s.partitions[p].snapshot()
 	rows, err := s.scanLocal(r)
-	news := slices.DeleteFunc(rows, func(e store.Entry) bool {
+	entries := slices.DeleteFunc(rows, func(e store.Entry) bool {
 		for _, b := range e.Row.Births {
 			if !seen.Contains(b.Dot) {
 				return false
@@ -56,13 +56,13 @@ func (s *Store) newsLocal(p store.Partition, r store.Range, seen *causal.Vector)
 		}
 		return true
 	})
-	for i, e := range news {
-		news[i].Row = withoutValues(e.Row)
+	for i, e := range entries {
+		entries[i].Row = withoutValues(e.Row)
 	}
-	return news, now, err
+	return entries, now, err
 }
 
-func (s *Store) newsRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
+func (s *Store) unseenRemote(ctx context.Context, node p2p.NodeID, p store.Partition, d wire.Demand, r store.Range, seen *causal.Vector) ([]store.Entry, *causal.Vector, error) {
 	var reply readReply
 	request := readRequest{Partition: p, Demand: d, Range: &r, Seen: seen.Append(nil)}
 	if err := s.ask(ctx, node, request, &reply); err != nil {
@@ -72,21 +72,21 @@ func (s *Store) newsRemote(ctx context.Context, node p2p.NodeID, p store.Partiti
 	if err != nil {
 		return nil, nil, err
 	}
-	news, err := reply.entries()
-	return news, now, err
+	entries, err := reply.entries()
+	return entries, now, err
 }
 
-// handleNews answers a call of News on another node.
-func (s *Store) handleNews(r store.Range, request readRequest) (readReply, error) {
+// handleUnseen answers a call of News on another node.
+func (s *Store) handleUnseen(r store.Range, request readRequest) (readReply, error) {
 	seen, _, err := causal.ConsumeVector(request.Seen)
 	if err != nil {
 		return readReply{}, wire.ErrMalformed
 	}
-	news, now, err := s.newsLocal(request.Partition, r, seen)
+	entries, now, err := s.unseenLocal(request.Partition, r, seen)
 	if err != nil {
 		return readReply{}, err
 	}
-	reply, err := entriesReply(news, nil)
+	reply, err := entriesReply(entries, nil)
 	reply.Now = now.Append(nil)
 	return reply, err
 }

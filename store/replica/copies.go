@@ -27,7 +27,7 @@ func (s *Store) Look(ctx context.Context, fn func(store.Look) error) error {
 	}
 	newest := uint64(0)
 	err := s.engine.View(func(snapshot store.Snapshot) error {
-		l := look{s, snapshot}
+		l := snapshotReader{s, snapshot}
 		err := l.ChangesBack(func(c store.Change) bool {
 			newest = c.Seq
 			return false
@@ -85,30 +85,30 @@ func (s *Store) catchUpAll(ctx context.Context, peer p2p.NodeID, ps []store.Part
 	}
 }
 
-// look implements store.Look.
-type look struct {
+// snapshotReader implements store.Look.
+type snapshotReader struct {
 	s        *Store
 	snapshot store.Snapshot
 }
 
 // Get implements store.Look.
-func (l look) Get(k store.Key) (crdt.Row, error) {
+func (l snapshotReader) Get(k store.Key) (crdt.Row, error) {
 	row, _, err := readRow(l.snapshot, k)
 	return row, err
 }
 
 // Scan implements store.Look.
-func (l look) Scan(r store.Range) ([]store.Entry, error) { return scanRange(l.snapshot, r) }
+func (l snapshotReader) Scan(r store.Range) ([]store.Entry, error) { return scanRange(l.snapshot, r) }
 
 // Count implements subscription.Snapshot.
-func (l look) Count(r store.Range) (int, error) { return countRange(l.snapshot, r) }
+func (l snapshotReader) Count(r store.Range) (int, error) { return countRange(l.snapshot, r) }
 
 // maxSkipped is how many rows of a family that is not wanted are passed before the scan begins
 // again behind them, which costs as much.
 const maxSkipped = 32
 
 // Rows implements store.Look.
-func (l look) Rows(p store.Partition, after store.Key, families func(store.Family) bool, visit func(store.Entry) bool) error {
+func (l snapshotReader) Rows(p store.Partition, after store.Key, families func(store.Family) bool, visit func(store.Entry) bool) error {
 	var from []byte
 	if after != (store.Key{}) {
 		from = dataKey(after)
@@ -149,7 +149,7 @@ func nextFamily(key []byte, families func(store.Family) bool) []byte {
 }
 
 // Changes implements store.Look.
-func (l look) Changes(after uint64, visit func(store.Change) bool) error {
+func (l snapshotReader) Changes(after uint64, visit func(store.Change) bool) error {
 	if faulty(passChange) {
 		after++
 	}
@@ -164,7 +164,7 @@ func (l look) Changes(after uint64, visit func(store.Change) bool) error {
 }
 
 // ChangesBack implements store.Look.
-func (l look) ChangesBack(visit func(store.Change) bool) error {
+func (l snapshotReader) ChangesBack(visit func(store.Change) bool) error {
 	return l.changes(nil, true, func(changes []store.Change) bool {
 		for _, c := range slices.Backward(changes) {
 			if !visit(c) {
@@ -175,7 +175,7 @@ func (l look) ChangesBack(visit func(store.Change) bool) error {
 	})
 }
 
-func (l look) changes(from []byte, reverse bool, visit func([]store.Change) bool) error {
+func (l snapshotReader) changes(from []byte, reverse bool, visit func([]store.Change) bool) error {
 	var bad error
 	err := l.snapshot.Scan([]byte{spaceChanges}, from, reverse, func(_, value []byte) bool {
 		changes, err := consumeChanges(value)

@@ -15,7 +15,7 @@ import (
 func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
 	t.Parallel()
 	var said strings.Builder
-	s := &Store{log: slog.New(slog.NewTextHandler(&said, nil)), seldom: rate.Sometimes{Interval: laterInterval}}
+	s := &Store{log: slog.New(slog.NewTextHandler(&said, nil)), newerWarning: rate.Sometimes{Interval: newerWarningInterval}}
 	b := batch{coordinator: "node-a", number: 7, deltas: []delta{someDelta()}}
 	later := b.append(nil)
 	later[0]++
@@ -23,7 +23,7 @@ func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
 	view := ring.NewView(ring.Cluster{ID: "c"}).Append(nil)
 	view[0]++
 	_, _, viewErr := ring.ConsumeView(view)
-	for range 2 * offences {
+	for range 2 * maxMalformed {
 		for _, err := range []error{batchErr, viewErr} {
 			remote, ok := s.malformed("node-b", err).(*p2p.RemoteError) //nolint:errorlint // this very error
 			if !ok || remote.Code != "later" {
@@ -31,7 +31,7 @@ func TestAPeerOfALaterBuildIsToldApartAndNotShunned(t *testing.T) {
 			}
 		}
 	}
-	if s.guard.shuns("node-b", time.Now()) {
+	if s.guard.isBanned("node-b", time.Now()) {
 		t.Error("the peer is shunned")
 	}
 	if n := strings.Count(said.String(), "a peer runs a newer version"); n != 1 {

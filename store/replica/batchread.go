@@ -33,36 +33,36 @@ func (s *Store) CountMany(ctx context.Context, rs []store.Range) ([]int, error) 
 	return s.counts().run(ctx, rs)
 }
 
-// many is a batch of reads from any partitions. Q is the type of a query, A that of its
+// batchRead is a batch of reads from any partitions. Q is the type of a query, A that of its
 // answer.
-type many[Q, A any] struct {
+type batchRead[Q, A any] struct {
 	s      *Store
 	op     Op
 	asRead func(Q) store.Read
 	answer func(rowcache.Answer) A
 	local  func(*Store, []Q) ([]A, error)                                   // from this node's rows
 	at     func(*Store, context.Context, store.Partition, []Q) ([]A, error) // of one partition, at one owner after another
-	// there reads any partitions at a peer that serves them all. It may be nil.
-	there func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
+	// lookup reads any partitions at a peer that serves them all. It may be nil.
+	lookup func(*Store, context.Context, p2p.NodeID, lookup, []Q) ([]A, error)
 }
 
-func (s *Store) gets() many[store.Key, crdt.Row] {
-	return many[store.Key, crdt.Row]{
+func (s *Store) gets() batchRead[store.Key, crdt.Row] {
+	return batchRead[store.Key, crdt.Row]{
 		s: s, op: OpRead, asRead: store.RowRead, answer: func(a rowcache.Answer) crdt.Row { return a.Row },
-		local: (*Store).getLocal, at: (*Store).getAt, there: (*Store).getThere,
+		local: (*Store).getLocal, at: (*Store).getAt, lookup: (*Store).lookupRows,
 	}
 }
 
-func (s *Store) counts() many[store.Range, int] {
-	return many[store.Range, int]{
+func (s *Store) counts() batchRead[store.Range, int] {
+	return batchRead[store.Range, int]{
 		s: s, op: OpScan, asRead: store.CountRead, answer: func(a rowcache.Answer) int { return a.Count },
-		local: (*Store).countLocal, at: (*Store).countAt, there: (*Store).countThere,
+		local: (*Store).countLocal, at: (*Store).countAt, lookup: (*Store).lookupCounts,
 	}
 }
 
 // scans is for batches of one range.
-func (s *Store) scans() many[store.Range, []store.Entry] {
-	return many[store.Range, []store.Entry]{
+func (s *Store) scans() batchRead[store.Range, []store.Entry] {
+	return batchRead[store.Range, []store.Entry]{
 		s: s, op: OpScan, asRead: store.RangeRead, answer: func(a rowcache.Answer) []store.Entry { return a.Entries },
 		local: func(s *Store, rs []store.Range) ([][]store.Entry, error) {
 			found, err := s.scanLocal(rs[0])
@@ -75,25 +75,25 @@ func (s *Store) scans() many[store.Range, []store.Entry] {
 	}
 }
 
-func (m many[Q, A]) slot(q Q) store.Slot { return m.asRead(q).Slot }
-func (m many[Q, A]) group(q Q) subscription.Group {
+func (m batchRead[Q, A]) slot(q Q) store.Slot { return m.asRead(q).Slot }
+func (m batchRead[Q, A]) group(q Q) subscription.Group {
 	return subscription.GroupOfRange(m.asRead(q).Range)
 }
 
-// bundle is queries that are read together: those that a node is asked or, if node is "", those
+// readGroup is queries that are read together: those that a node is asked or, if node is "", those
 // of one partition.
-type bundle[Q any] struct {
+type readGroup[Q any] struct {
 	node       p2p.NodeID
 	partitions []store.Partition
 	queries    []Q
 	places     []int // of the queries in their batch
 }
 
-// gatherers bounds the concurrent requests of one call.
-const gatherers = 16
+// maxConcurrentReads bounds the concurrent requests of one call.
+const maxConcurrentReads = 16
 
 // one is run for a single query.
-func (m many[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
+func (m batchRead[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 	if qs := []Q{q}; !m.caches(ctx, qs) {
 		as, err := m.at(m.s, ctx, m.s.partitionOf(m.slot(q)), qs)
 		return as, noteGap(ctx, err)
@@ -102,12 +102,12 @@ func (m many[Q, A]) one(ctx context.Context, q Q) ([]A, error) {
 }
 
 // caches reports whether the cache of rows is used for any of the queries.
-func (m many[Q, A]) caches(ctx context.Context, qs []Q) bool {
+func (m batchRead[Q, A]) caches(ctx context.Context, qs []Q) bool {
 	return store.RequestOf(ctx).AllowsSubscriptions() && slices.ContainsFunc(qs, func(q Q) bool { return m.s.cfg.Cached(m.asRead(q).Family) })
 }
 
 // run answers a batch from the cache, and reads the rest.
-func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
+func (m batchRead[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
 	if !m.caches(ctx, qs) {
 		return m.uncached(ctx, qs)
 	}
@@ -130,7 +130,7 @@ func (m many[Q, A]) run(ctx context.Context, qs []Q) ([]A, error) {
 }
 
 // uncached reads a batch from as few nodes as it can.
-func (m many[Q, A]) uncached(ctx context.Context, qs []Q) ([]A, error) {
+func (m batchRead[Q, A]) uncached(ctx context.Context, qs []Q) ([]A, error) {
 	if as, ok, err := m.here(ctx, qs); ok {
 		return as, err
 	}
@@ -147,7 +147,7 @@ func noteGap(ctx context.Context, err error) error {
 }
 
 // here reads from this node's rows, and reports whether these were current before and after.
-func (m many[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
+func (m batchRead[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err error) {
 	stale := func(q Q) bool { return !m.s.Current(ctx, m.slot(q)) }
 	if slices.ContainsFunc(qs, stale) {
 		return nil, false, nil
@@ -163,7 +163,7 @@ func (m many[Q, A]) here(ctx context.Context, qs []Q) (as []A, ok bool, err erro
 }
 
 // fill answers queries by a function that also caches the results.
-func (m many[Q, A]) fill(qs []Q, fill func([]store.Read) ([]rowcache.Result, error)) ([]A, error) {
+func (m batchRead[Q, A]) fill(qs []Q, fill func([]store.Read) ([]rowcache.Result, error)) ([]A, error) {
 	reads := make([]store.Read, len(qs))
 	for i, q := range qs {
 		reads[i] = m.asRead(q)
@@ -179,15 +179,15 @@ func (m many[Q, A]) fill(qs []Q, fill func([]store.Read) ([]rowcache.Result, err
 	return as, nil
 }
 
-// gather reads all bundles at once. The failed nodes get none.
-func (m many[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID) ([]A, error) {
-	bundles := m.bundles(ctx, qs, failed)
-	if len(bundles) == 1 {
-		return m.read(ctx, bundles[0], failed)
+// gather reads all groups at once. The failed nodes get none.
+func (m batchRead[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID) ([]A, error) {
+	groups := m.groups(ctx, qs, failed)
+	if len(groups) == 1 {
+		return m.read(ctx, groups[0], failed)
 	}
 	out := make([]A, len(qs))
-	group, ctx := groupWithLimit(ctx, gatherers)
-	for _, b := range bundles {
+	group, ctx := groupWithLimit(ctx, maxConcurrentReads)
+	for _, b := range groups {
 		group.Go(func() error {
 			as, err := m.read(ctx, b, failed)
 			for i, a := range as {
@@ -199,21 +199,21 @@ func (m many[Q, A]) gather(ctx context.Context, qs []Q, failed []p2p.NodeID) ([]
 	return out, group.Wait()
 }
 
-// bundles divides a batch.
-func (m many[Q, A]) bundles(ctx context.Context, qs []Q, failed []p2p.NodeID) (all []*bundle[Q]) {
+// groups divides a batch.
+func (m batchRead[Q, A]) groups(ctx context.Context, qs []Q, failed []p2p.NodeID) (all []*readGroup[Q]) {
 	reader := m.s.readers(ctx, m.op, failed)
-	byPartition := map[store.Partition]*bundle[Q]{}
+	byPartition := map[store.Partition]*readGroup[Q]{}
 	for i, q := range qs {
 		p := m.s.partitionOf(m.slot(q))
 		b := byPartition[p]
 		if b == nil {
 			node := reader(m.slot(q))
-			if m.there == nil && node != m.s.cfg.Self && node != m.s.subscriber.SourceFor(ctx, p) {
+			if m.lookup == nil && node != m.s.cfg.Self && node != m.s.subscriber.SourceFor(ctx, p) {
 				node = ""
 			}
-			at := slices.IndexFunc(all, func(b *bundle[Q]) bool { return node != "" && b.node == node })
+			at := slices.IndexFunc(all, func(b *readGroup[Q]) bool { return node != "" && b.node == node })
 			if at < 0 {
-				at, all = len(all), append(all, &bundle[Q]{node: node})
+				at, all = len(all), append(all, &readGroup[Q]{node: node})
 			}
 			b = all[at]
 			b.partitions, byPartition[p] = append(b.partitions, p), b
@@ -251,8 +251,8 @@ func (s *Store) readers(ctx context.Context, op Op, failed []p2p.NodeID) func(st
 	}
 }
 
-// read answers a bundle. If its node fails or is slow, the queries are bundled anew without it.
-func (m many[Q, A]) read(ctx context.Context, b *bundle[Q], failed []p2p.NodeID) (as []A, err error) {
+// read answers a group. If its node fails or is slow, the queries are grouped again without it.
+func (m batchRead[Q, A]) read(ctx context.Context, b *readGroup[Q], failed []p2p.NodeID) (as []A, err error) {
 	fallback := func(ctx context.Context) ([]A, error) {
 		return m.gather(ctx, b.queries, append(slices.Clip(failed), b.node))
 	}
@@ -264,7 +264,7 @@ func (m many[Q, A]) read(ctx context.Context, b *bundle[Q], failed []p2p.NodeID)
 		as, done, err = m.here(ctx, b.queries)
 	default:
 		as, done, err = hedge(ctx, m.s, m.op, func(ctx context.Context) ([]A, error) { return m.ask(ctx, b) }, fallback)
-		done = done || !passOver(err)
+		done = done || !retryable(err)
 	}
 	if done {
 		return as, err
@@ -272,8 +272,8 @@ func (m many[Q, A]) read(ctx context.Context, b *bundle[Q], failed []p2p.NodeID)
 	return fallback(ctx)
 }
 
-// ask sends a bundle to its peer.
-func (m many[Q, A]) ask(ctx context.Context, b *bundle[Q]) (as []A, err error) {
+// ask sends a group to its peer.
+func (m batchRead[Q, A]) ask(ctx context.Context, b *readGroup[Q]) (as []A, err error) {
 	done := m.s.cfg.Router.Begin(m.op, b.node)
 	defer func() { done(outcomeOf(err)) }()
 	request := lookup{ID: store.RequestOf(ctx).Name()}
@@ -282,11 +282,11 @@ func (m many[Q, A]) ask(ctx context.Context, b *bundle[Q]) (as []A, err error) {
 			request.Needs = append(request.Needs, wire.PartitionDemand{Partition: p, Demand: d})
 		}
 	}
-	if m.there == nil || m.s.subscriber.Follows(b.node) && m.caches(ctx, b.queries) {
+	if m.lookup == nil || m.s.subscriber.Follows(b.node) && m.caches(ctx, b.queries) {
 		as, err = m.fill(b.queries, func(reads []store.Read) ([]rowcache.Result, error) {
 			return m.s.subscriber.FillFrom(ctx, b.node, request.Needs, reads)
 		})
-	} else if as, err = m.there(m.s, ctx, b.node, request, b.queries); err == nil {
+	} else if as, err = m.lookup(m.s, ctx, b.node, request, b.queries); err == nil {
 		untracked(ctx, m.s, m.group, b.queries...)
 	}
 	if errors.Is(err, wire.ErrNotServing) {
