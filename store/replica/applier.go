@@ -259,7 +259,7 @@ func (s *Store) nextWork(t *txn) work {
 // updates the vectors, so that nobody who sees a dot can get a cached answer that the
 // dot's write replaced.
 func (s *Store) commit(t *txn) error {
-	t.finish(s.lastChange.Load())
+	t.finish(s.Last())
 	if len(t.batch.Ops) == 0 {
 		return nil
 	}
@@ -273,10 +273,8 @@ func (s *Store) commit(t *txn) error {
 	s.updateCaches(t)
 	s.settleTxn(t)
 	if n := len(t.changes); n > 0 {
-		s.tail.add(t.changes)
-		s.lastChange.Store(t.changes[n-1].Seq)
 		s.metrics.applied.Add(float64(n))
-		s.appended.notify(t.changes)
+		s.changeLog.committed(t.changes)
 		s.applied.broadcast()
 	}
 	return nil

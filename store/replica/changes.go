@@ -6,12 +6,32 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"grapevine/crdt/causal"
 	"grapevine/store"
 	"grapevine/store/replica/internal/wire"
 )
+
+// changeLog implements store.ChangeLog. The applier writes its entries in the commits of their rows.
+type changeLog struct {
+	engine store.Engine
+	keep   uint64 // Config.KeepChanges
+
+	last     atomic.Uint64 // the newest change
+	trimmed  atomic.Uint64 // the newest change that was deleted since the start
+	tail     tail
+	ages     ages
+	appended readers
+}
+
+// committed makes the changes of a commit visible, and wakes their readers.
+func (l *changeLog) committed(changes []store.Change) {
+	l.tail.add(changes)
+	l.last.Store(changes[len(changes)-1].Seq)
+	l.appended.notify(changes)
+}
 
 // appendChanges encodes the changes of one commit: the sequence number of the first, then
 // all changes without their numbers.
@@ -55,13 +75,13 @@ func consumeChanges(b []byte) ([]store.Change, error) {
 }
 
 // Changes implements store.ChangeLog.
-func (s *Store) Changes(_ context.Context, after uint64, limit int) ([]store.Change, error) {
-	if out, ok := s.tail.after(after, limit); ok && after >= s.trimmed.Load() {
+func (l *changeLog) Changes(_ context.Context, after uint64, limit int) ([]store.Change, error) {
+	if out, ok := l.tail.after(after, limit); ok && after >= l.trimmed.Load() {
 		return out, nil
 	}
 	var out []store.Change
-	last := s.Last() // the engine has later ones before the caches know of them
-	err := s.engine.View(func(snapshot store.Snapshot) error {
+	last := l.Last() // the engine has later ones before the caches know of them
+	err := l.engine.View(func(snapshot store.Snapshot) error {
 		var bad error
 		err := snapshot.Scan([]byte{spaceChanges}, changeKey(after+1), false, func(_, value []byte) bool {
 			changes, err := consumeChanges(value)
@@ -85,17 +105,17 @@ func (s *Store) Changes(_ context.Context, after uint64, limit int) ([]store.Cha
 }
 
 // Last implements store.ChangeLog.
-func (s *Store) Last() uint64 { return s.lastChange.Load() }
+func (l *changeLog) Last() uint64 { return l.last.Load() }
 
 // Appended implements store.ChangeLog.
-func (s *Store) Appended(families ...store.Family) (<-chan struct{}, func()) {
-	return s.appended.subscribe(families)
+func (l *changeLog) Appended(families ...store.Family) (<-chan struct{}, func()) {
+	return l.appended.subscribe(families)
 }
 
 // Cursor implements store.ChangeLog.
-func (s *Store) Cursor(_ context.Context, consumer string) (uint64, error) {
+func (l *changeLog) Cursor(_ context.Context, consumer string) (uint64, error) {
 	var seq uint64
-	err := s.engine.View(func(snapshot store.Snapshot) error {
+	err := l.engine.View(func(snapshot store.Snapshot) error {
 		value, ok, err := snapshot.Get(metaKey(metaCursor + consumer))
 		if ok && len(value) == 8 {
 			seq = binary.BigEndian.Uint64(value)
@@ -150,21 +170,21 @@ const trimChunk = 1024
 
 // SaveCursor implements store.ChangeLog. It also deletes the entries that all consumers
 // with a cursor have passed, unless they are kept for those who follow Copies.
-func (s *Store) SaveCursor(ctx context.Context, consumer string, seq uint64) error {
+func (l *changeLog) SaveCursor(ctx context.Context, consumer string, seq uint64) error {
 	var b store.Batch
 	b.Put(metaKey(metaCursor+consumer), binary.BigEndian.AppendUint64(nil, seq))
 	for {
-		if err := s.trim(&b, consumer, seq); err != nil {
+		if err := l.trim(&b, consumer, seq); err != nil {
 			return fmt.Errorf("change log: %w", err)
 		}
 		last := b.Ops[len(b.Ops)-1]
-		if err := s.engine.Commit(ctx, &b); err != nil {
+		if err := l.engine.Commit(ctx, &b); err != nil {
 			return err
 		}
 		if !last.Delete {
 			return nil
 		}
-		s.trimmed.Store(binary.BigEndian.Uint64(last.Key[1:]))
+		l.trimmed.Store(binary.BigEndian.Uint64(last.Key[1:]))
 		if len(b.Ops) < trimChunk {
 			return nil
 		}
@@ -175,8 +195,8 @@ func (s *Store) SaveCursor(ctx context.Context, consumer string, seq uint64) err
 
 // trim adds the deletion of the oldest entries to a batch: those that a consumer at seq
 // and all others have passed.
-func (s *Store) trim(b *store.Batch, consumer string, seq uint64) error {
-	return s.engine.View(func(snapshot store.Snapshot) error {
+func (l *changeLog) trim(b *store.Batch, consumer string, seq uint64) error {
+	return l.engine.View(func(snapshot store.Snapshot) error {
 		passed := seq
 		own := string(metaKey(metaCursor + consumer))
 		err := snapshot.Scan(metaKey(metaCursor), nil, false, func(key, value []byte) bool {
@@ -191,13 +211,25 @@ func (s *Store) trim(b *store.Batch, consumer string, seq uint64) error {
 		// The newest entry stays, since the next start continues its numbers. The scan
 		// begins where the last one ended, to skip the engine's tombstones of deleted
 		// entries.
-		passed = min(passed, s.lastChange.Load()-1, s.ages.droppable(s.lastChange.Load(), s.cfg.KeepChanges, time.Now()))
-		return snapshot.Scan([]byte{spaceChanges}, changeKey(s.trimmed.Load()+1), false, func(key, _ []byte) bool {
+		passed = min(passed, l.last.Load()-1, l.ages.droppable(l.last.Load(), l.keep, time.Now()))
+		return snapshot.Scan([]byte{spaceChanges}, changeKey(l.trimmed.Load()+1), false, func(key, _ []byte) bool {
 			if len(key) != 9 || binary.BigEndian.Uint64(key[1:]) > passed {
 				return false
 			}
 			b.Delete(bytes.Clone(key))
 			return len(b.Ops) < trimChunk
+		})
+	})
+}
+
+// load finds the newest change in the engine.
+func (l *changeLog) load() error {
+	return l.engine.View(func(snapshot store.Snapshot) error {
+		return snapshot.Scan([]byte{spaceChanges}, nil, true, func(key, _ []byte) bool {
+			if len(key) == 9 {
+				l.last.Store(binary.BigEndian.Uint64(key[1:]))
+			}
+			return false
 		})
 	})
 }

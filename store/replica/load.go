@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -31,7 +30,7 @@ func (s *Store) loadPartitions(pl *placement) error {
 	}
 	s.partitions = partitions
 	s.subscriber.SetPartitions(len(partitions))
-	return s.loadLastChange()
+	return s.changeLog.load()
 }
 
 func loadRecords(snapshot store.Snapshot, _ *placement, partitions []*partition) error {
@@ -103,15 +102,4 @@ func scanAll(snapshot store.Snapshot, space byte, visit func(key, value []byte) 
 		err = failed
 	}
 	return err
-}
-
-func (s *Store) loadLastChange() error {
-	return s.engine.View(func(snapshot store.Snapshot) error {
-		return snapshot.Scan([]byte{spaceChanges}, nil, true, func(key, _ []byte) bool {
-			if len(key) == 9 {
-				s.lastChange.Store(binary.BigEndian.Uint64(key[1:]))
-			}
-			return false
-		})
-	})
 }

@@ -101,7 +101,10 @@ type Store struct {
 	identity      identities
 	awaitingProof atomic.Bool // a reachable member has not yet confirmed the identity
 
+	*changeLog
 	membership *membership.Manager
+	subscriber *subscription.Subscriber
+	publisher  *subscription.Publisher
 
 	placement  atomic.Pointer[placement] // nil before this node has joined
 	partitions []*partition              // set before placement
@@ -110,12 +113,8 @@ type Store struct {
 	queue         chan queued
 	room          *semaphore.Weighted
 	submitting    sync.RWMutex // read-locked while queueing; locked once, to refuse what is queued
-	lastChange    atomic.Uint64
-	trimmed       atomic.Uint64
 	keyFilter     keyFilter
 	spare         *txn // the last, whose memory the next one takes
-	tail          tail
-	ages          ages
 	outbox        *outbox
 	publishing    chan *delivery
 	acks          acks
@@ -127,15 +126,12 @@ type Store struct {
 	guard         guard
 	newerWarning  rate.Sometimes // limits warnings about peers that run a later build
 	refusals      refusals
-	subscriber    *subscription.Subscriber
-	publisher     *subscription.Publisher
 	heartbeat     heartbeat
 
 	topologyChanged atomic.Int64 // time from the start to the last change of the ring, or of who is in reach
 	lastLocal       atomic.Int64 // time from the start to the last client write coordinated here
 	applied         broadcast    // dots were applied
 	covered         broadcast    // this node has caught up further with a peer
-	appended        readers      // the change log has grown
 	progress        signal       // some partitions have caught up
 	ringChanged     signal
 	rerouted        signal // the route to a peer has changed
@@ -151,7 +147,8 @@ func Open(cfg Config) (*Store, error) {
 	cfg.setDefaults()
 	s := &Store{
 		cfg: cfg, log: cfg.Log, engine: cfg.Engine, started: time.Now(),
-		known: make(chan struct{}), queue: make(chan queued, queueLen),
+		changeLog: &changeLog{engine: cfg.Engine, keep: cfg.KeepChanges},
+		known:     make(chan struct{}), queue: make(chan queued, queueLen),
 		room: semaphore.NewWeighted(queueBytes), publishing: make(chan *delivery, 16),
 		acks: acks{}, senders: newSenders(),
 		newerWarning: rate.Sometimes{Interval: newerWarningInterval}, vectorQueries: vectorQueries{waiting: map[p2p.NodeID][]vectorQuery{}},
