@@ -8,7 +8,6 @@ package filters
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -185,11 +184,7 @@ func (s *Service) read(ctx context.Context, who social.Identity) (schema.Filters
 // latest is read before a change. It asks a majority if there is one, since the client's previous
 // change may have gone through another node.
 func (s *Service) latest(ctx context.Context, who social.Identity) (schema.Filters, error) {
-	stored, err := s.read(schema.Majority(ctx), who)
-	if errors.Is(err, store.ErrUnavailable) {
-		return s.read(ctx, who)
-	}
-	return stored, err
+	return schema.Latest(ctx, func(ctx context.Context) (schema.Filters, error) { return s.read(ctx, who) })
 }
 
 var errNoFilter = social.Errorf(social.NotFound, "you have no such filter")

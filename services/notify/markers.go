@@ -36,8 +36,7 @@ func marker(id string, row crdt.Row) *social.Marker {
 // Mark moves one of who's markers, and returns it. The marker of the home timeline moves in both
 // directions, and the latest move wins. That of notifications is set as by Read, and never moves back.
 func (s *Service) Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
-	before, err := s.Markers(ctx, who)
-	if err != nil {
+	if err := loggedIn(who, "set your read markers"); err != nil {
 		return social.Marker{}, err
 	}
 	if _, ok := social.SlotOf(id); !ok {
@@ -47,10 +46,11 @@ func (s *Service) Mark(ctx context.Context, who social.Identity, timeline, id st
 	case social.NotificationsMarker:
 		return s.read(ctx, who, id)
 	case social.HomeMarker:
-		m := social.Marker{LastReadID: id, Version: 1, UpdatedAt: s.now().UTC()}
-		if before.Home != nil {
-			m.Version += before.Home.Version
+		before, err := schema.Surely(ctx, s.rows, schema.HomeMarker(who.User))
+		if err != nil {
+			return social.Marker{}, fmt.Errorf("read the home marker of %s: %w", who.User, err)
 		}
+		m := social.Marker{LastReadID: id, Version: schema.MarkerVersion(before[0]) + 1, UpdatedAt: s.now().UTC()}
 		if _, err := s.rows.Write(ctx, store.Write{Mutations: []store.Mutation{schema.Marking(schema.HomeMarker(who.User), []byte(id), m.Version)}}); err != nil {
 			return m, fmt.Errorf("write the home marker of %s: %w", who.User, err)
 		}

@@ -1,12 +1,14 @@
 package notify_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/services/graph"
 	"grapevine/services/notify"
@@ -243,6 +245,40 @@ func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
 	unread(later)
 	if n := len(h.rows.Keys(schema.FamilyNotificationRead)); n != 1 {
 		t.Errorf("%d markers are kept", n)
+	}
+}
+
+// laggingOwner answers the reads that ask only one owner as if that had no rows yet.
+type laggingOwner struct{ store.Rows }
+
+func (l laggingOwner) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
+	if store.RequestOf(ctx).AllowsStale() {
+		return nil, nil
+	}
+	return l.Rows.Scan(ctx, r)
+}
+
+func (l laggingOwner) GetMany(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
+	if store.RequestOf(ctx).AllowsStale() {
+		return make([]crdt.Row, len(keys)), nil
+	}
+	return l.Rows.GetMany(ctx, keys)
+}
+
+func TestMarkersAdvanceThroughALaggingOwner(t *testing.T) {
+	t.Parallel()
+	h := build(t)
+	id := h.tell(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
+	lagging := notify.New(notify.Config{Rows: laggingOwner{h.rows}})
+	for _, timeline := range []string{social.HomeMarker, social.NotificationsMarker} {
+		for version := 1; version <= 2; version++ {
+			if m, err := lagging.Mark(t.Context(), h.ada, timeline, id); err != nil || m.Version != version {
+				t.Errorf("the %s marker has version %d, want %d: %v", timeline, m.Version, version, err)
+			}
+		}
+	}
+	if n, err := h.Unread(t.Context(), h.ada); n != 0 || err != nil {
+		t.Errorf("%d notifications are unread: %v", n, err)
 	}
 }
 

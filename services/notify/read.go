@@ -43,11 +43,14 @@ func (s *Service) Read(ctx context.Context, who social.Identity, upTo string) er
 
 // read implements Read, and returns the new marker.
 func (s *Service) read(ctx context.Context, who social.Identity, upTo string) (social.Marker, error) {
-	mark, markers, err := s.marked(ctx, who.User)
-	if err != nil {
-		return social.Marker{}, err
-	}
-	there, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, social.MaxNotifications))
+	var mark schema.ReadMark
+	var markers []store.Entry
+	there, err := schema.Latest(ctx, func(ctx context.Context) (_ []store.Entry, err error) {
+		if mark, markers, err = s.marked(ctx, who.User); err != nil {
+			return nil, err
+		}
+		return s.rows.Scan(ctx, schema.Of(schema.FamilyNotification, who.User, "", true, social.MaxNotifications))
+	})
 	if err != nil {
 		return social.Marker{}, fmt.Errorf("read notifications of %s: %w", who.User, err)
 	}

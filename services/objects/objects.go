@@ -5,7 +5,6 @@ package objects
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"grapevine/crdt"
@@ -50,25 +49,17 @@ func New(cfg Config) *Service {
 // of the owners in reach.
 type newest struct{ store.Rows }
 
-func asking[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
-	v, err := read(schema.Majority(ctx))
-	if errors.Is(err, store.ErrUnavailable) {
-		return read(ctx)
-	}
-	return v, err
-}
-
 // Get implements store.Rows.
 func (n newest) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
-	return asking(ctx, func(ctx context.Context) (crdt.Row, error) { return n.Rows.Get(ctx, k) })
+	return schema.Latest(ctx, func(ctx context.Context) (crdt.Row, error) { return n.Rows.Get(ctx, k) })
 }
 
 // GetMany implements store.Rows.
 func (n newest) GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error) {
-	return asking(ctx, func(ctx context.Context) ([]crdt.Row, error) { return n.Rows.GetMany(ctx, ks) })
+	return schema.Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return n.Rows.GetMany(ctx, ks) })
 }
 
 // Scan implements store.Rows.
 func (n newest) Scan(ctx context.Context, r store.Range) ([]store.Entry, error) {
-	return asking(ctx, func(ctx context.Context) ([]store.Entry, error) { return n.Rows.Scan(ctx, r) })
+	return schema.Latest(ctx, func(ctx context.Context) ([]store.Entry, error) { return n.Rows.Scan(ctx, r) })
 }

@@ -15,6 +15,7 @@ func TestAFilterWarnsOrHidesInItsContexts(t *testing.T) {
 	ada.post("/api/v1/accounts/"+bob.id+"/follow", nil)
 	plain, inside, whole := bob.publish("water"), bob.publish("a Winery"), bob.publish("red WINE, @"+ada.name)
 	ada.await(home, "#", 3)
+	ada.await("/api/v1/accounts/"+bob.id+"/statuses", "#", 3)
 	ada.await(inboxPath, "#", 1)
 	made := ada.post(filtersPath, url.Values{
 		"title": {"drink"}, "context[]": {"home", "thread"}, "expires_in": {"3600"},

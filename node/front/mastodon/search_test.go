@@ -27,6 +27,6 @@ func TestSearchFindsAccountsStatusesAndHashtags(t *testing.T) {
 	bob.post(accounts+cy.id+"/follow", nil)
 	ada.await(accounts+"search?q=sough&following=true", "*.id", bob.id)
 	ada.await("/api/v2/suggestions", "*.account.id", cy.id)
-	ada.get("/api/v1/directory?limit=2&offset=1").has("#", 2)
+	ada.await("/api/v1/directory?limit=2&offset=1", "#", 2)
 	visitor(t).get("/api/v1/trends/tags")
 }

@@ -97,6 +97,7 @@ func TestTheReplyToAMarkShowsIt(t *testing.T) {
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	older, id := ada.publish("older"), ada.publish("newer")
 	one := statuses + "/" + id
+	bob.await(statuses+"?id[]="+older+"&id[]="+id, "#", 2)
 	bob.post(one+"/favourite", nil).has("favourited", true, "favourites_count", 1)
 	bob.post(one+"/favourite", nil).has("favourites_count", 1)
 	bob.post(statuses+"/"+older+"/favourite", nil)
@@ -122,9 +123,9 @@ func TestThreadsQuotesAndPolls(t *testing.T) {
 	answer := bob.publish("this", "in_reply_to_id", root)
 	last := ada.publish("why?", "in_reply_to_id", answer)
 	ada.await(statuses+"/"+answer+"/context", "descendants.*.id", last).has("ancestors.*.id", root, "descendants.0.in_reply_to_account_id", bob.id)
+	bob.await(statuses+"?id[]="+last+"&id[]=1&id[]="+root, "*.id", last+" "+root)
 	bob.post(statuses, object{"status": "look", "quoted_status_id": root}).has("quote.state", "accepted", "quote.quoted_status.account.id", ada.id)
 	ada.await(statuses+"/"+root+"/quotes", "*.account.id", bob.id)
-	bob.get(statuses+"?id[]="+last+"&id[]=1&id[]="+root).has("*.id", last+" "+root)
 	bob.post("/api/v1/polls/"+root+"/votes", url.Values{"choices[]": {"1"}}).has("voted", true, "own_votes.*", 1, "options.*.votes_count", "0 1")
 	ada.await("/api/v1/polls/"+root, "votes_count", 1)
 	bob.try("POST", "/api/v1/polls/"+root+"/votes", object{"choices": []int{2}}).is(422)

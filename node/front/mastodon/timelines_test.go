@@ -78,6 +78,7 @@ func TestAProfilesStatusesAreFiltered(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
 	other := bob.publish("hello")
+	ada.await(statuses+"?id[]="+other, "#", 1)
 	picture := ada.publish("#red", "media_ids", []string{ada.sendPicture("POST", "/api/v2/media", "file").at("id")})
 	answer := ada.publish("hi", "in_reply_to_id", other)
 	repost := ada.post(statuses+"/"+other+"/reblog", nil).at("id")
@@ -91,6 +92,7 @@ func TestAProfilesStatusesAreFiltered(t *testing.T) {
 func TestListsAreKept(t *testing.T) {
 	t.Parallel()
 	ada, bob := signUp(t, "ada"), signUp(t, "bob")
+	ada.await("/api/v1/accounts?id[]="+bob.id, "#", 1)
 	id := ada.post("/api/v1/lists", object{"title": "one", "replies_policy": "list"}).at("id")
 	list := "/api/v1/lists/" + id
 	ada.do("PUT", list, object{"title": "two"}).has("title", "two")

@@ -68,13 +68,19 @@ func WriteEverywhere(ctx context.Context, rows store.Rows, w store.Write) error 
 	return err
 }
 
+// Latest calls read with a majority of owners or, if none can be reached, with one. Use it for what
+// a write is computed from: the client's previous write may have gone through another node.
+func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
+	v, err := read(Majority(ctx))
+	if errors.Is(err, store.ErrUnavailable) {
+		return read(ctx)
+	}
+	return v, err
+}
+
 // Surely reads rows as a majority has them or, if none can be reached, as one owner does.
 func Surely(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row, error) {
-	found, err := rows.GetMany(Majority(ctx), keys)
-	if errors.Is(err, store.ErrUnavailable) {
-		return rows.GetMany(ctx, keys)
-	}
-	return found, err
+	return Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return rows.GetMany(ctx, keys) })
 }
 
 // fewRows is more rows than most accounts have in any of the families of ReaderRows.
