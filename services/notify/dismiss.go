@@ -45,9 +45,6 @@ const dismissedAtOnce = 500
 
 // dismiss marks notifications instead of removing them, since fan-out would derive them again.
 func (s *Service) dismiss(ctx context.Context, who social.Identity, ids []string) error {
-	if s.upgrading != nil && s.upgrading() {
-		return social.ErrUpgrading
-	}
 	if len(ids) == 0 { // written anyway, so that the reply states the number of copies
 		ids = []string{"none"}
 	}

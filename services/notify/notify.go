@@ -48,7 +48,7 @@ type Relations interface {
 	Muted(ctx context.Context, reader string, accounts []string) (map[string]bool, error)
 }
 
-// Config holds the dependencies of a Service. All but Screen, Mixed, Upgrading and Now are required.
+// Config holds the dependencies of a Service. All but Screen and Now are required.
 type Config struct {
 	Rows      store.Rows
 	Posts     Posts
@@ -56,10 +56,6 @@ type Config struct {
 	Relations Relations
 	// Screen refuses texts that the community does not allow. Nil refuses none.
 	Screen func(ctx context.Context, field string, texts ...string) error
-	// Mixed reports whether some node runs a build to which all channels are open. Nil means never.
-	Mixed func() bool
-	// Upgrading reports whether some node would show dismissed notifications. Nil means never.
-	Upgrading func() bool
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
@@ -71,8 +67,6 @@ type Service struct {
 	users     Directory
 	relations Relations
 	screen    func(ctx context.Context, field string, texts ...string) error
-	mixed     func() bool
-	upgrading func() bool
 	now       func() time.Time
 }
 
@@ -84,7 +78,7 @@ func New(cfg Config) *Service {
 	if cfg.Screen == nil {
 		cfg.Screen = func(context.Context, string, ...string) error { return nil }
 	}
-	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, mixed: cfg.Mixed, upgrading: cfg.Upgrading, now: cfg.Now}
+	return &Service{rows: cfg.Rows, posts: cfg.Posts, users: cfg.Users, relations: cfg.Relations, screen: cfg.Screen, now: cfg.Now}
 }
 
 func loggedIn(who social.Identity, to string) error {

@@ -22,9 +22,6 @@ func (s *Service) NewChannel(ctx context.Context, who social.Identity, title, ke
 	if !text.Seen(title) || strings.ContainsFunc(title, unicode.IsControl) {
 		return social.Channel{}, social.InvalidField("title", "must be one line, and must not be blank")
 	}
-	if s.mixed != nil && s.mixed() {
-		return social.Channel{}, social.ErrUpgrading
-	}
 	once := schema.Once{Rows: s.rows, Now: s.now, User: who.User, Scope: "channel", Key: key}
 	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.Channel, error) {
 		return s.private(ctx, who, social.PrivateChannel(who.User, id))
