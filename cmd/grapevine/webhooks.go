@@ -44,7 +44,7 @@ type webhookAddVerb struct {
 // Help implements kong.HelpProvider.
 func (webhookAddVerb) Help() string {
 	return `Events are post, post.updated and post.deleted for all public posts; the public notification kinds of all
-accounts (mention, reply, like, repost, follow, friend_accept, or * for
+accounts (` + strings.Join(social.WebhookKinds(true), ", ") + `, or * for
 all); and message:CHANNEL. The "user" field is the account that is notified.
 
   grapevine webhooks add https://example.com/hook --events post,like --secret-file secret

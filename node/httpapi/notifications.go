@@ -24,6 +24,18 @@ type Notifications interface {
 	History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error)
 }
 
+// notificationKindEnum stands for social.NotificationKind in the OpenAPI document.
+type notificationKindEnum string
+
+// Schema implements huma.SchemaProvider.
+func (notificationKindEnum) Schema(huma.Registry) *huma.Schema {
+	s := &huma.Schema{Type: huma.TypeString}
+	for _, kind := range social.NotificationKinds() {
+		s.Enum = append(s.Enum, string(kind))
+	}
+	return s
+}
+
 const notificationHelp = "Returns the newest 1,000. Likes of the same post, reposts of the same post, and follows on the same day are each grouped " +
 	"into one item, with the ID and time of the newest; `grouped=false` lists them separately. Notifications whose cause was undone, " +
 	"or that come from accounts you mute or block, or that block you, are left out. Use `next` as the cursor for older notifications " +

@@ -71,6 +71,7 @@ const schemaPrefix = "#/components/schemas/"
 func (a *api) humaConfig() huma.Config {
 	registry := huma.NewMapRegistry(schemaPrefix, schemaName)
 	registry.RegisterTypeAlias(reflect.TypeFor[huma.ErrorModel](), reflect.TypeFor[apitypes.Problem]())
+	registry.RegisterTypeAlias(reflect.TypeFor[social.NotificationKind](), reflect.TypeFor[notificationKindEnum]())
 	format := huma.Format{Marshal: encodeJSON, Unmarshal: json.Unmarshal}
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{

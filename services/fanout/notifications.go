@@ -61,7 +61,7 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 		return err
 	}
 	told, err := d.told(user, k, cause)
-	if err != nil || told.Actor == "" || told.Actor == user && told.Kind != social.NotifyPoll {
+	if err != nil || told.Actor == "" || told.Actor == user && !told.Kind.Info().NotifiesActor {
 		return err
 	}
 	id := told.ID(user, cause.At)
@@ -77,7 +77,7 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 			return err
 		}
 	}
-	if told.Kind == social.NotifyEdit { // it replaces that of an earlier edit
+	if told.Kind.Info().Recurs { // it replaces the previous one
 		err = d.untell(ctx, user, func(t schema.Told) bool { return t == told && !rows[0].Exists() })
 	}
 	if err == nil {
@@ -137,31 +137,14 @@ func (d *derivation) authorOf(post string) (string, error) {
 // told returns the notification for a reverse index row. It has no Actor if there is none to send: a
 // reply that mentions the user is notified as a reply only.
 func (d *derivation) told(user string, k store.Key, cause schema.Cause) (schema.Told, error) {
-	owner, other, _ := schema.Split(k)
-	switch k.Family {
-	case schema.FamilyLike:
-		return schema.Told{Kind: social.NotifyLike, Actor: other, Post: owner}, nil
-	case schema.FamilyRepost:
-		return schema.Told{Kind: social.NotifyRepost, Actor: other, Post: owner}, nil
-	case schema.FamilyReply:
-		return schema.Told{Kind: social.NotifyReply, Actor: cause.By, Post: other, Answers: owner}, nil
-	case schema.FamilyQuote:
-		return schema.Told{Kind: social.NotifyQuote, Actor: cause.By, Post: other, Answers: owner}, nil
-	case schema.FamilyEdited:
-		return schema.Told{Kind: social.NotifyEdit, Actor: cause.By, Post: other}, nil
-	case schema.FamilyPollEnded:
-		return schema.Told{Kind: social.NotifyPoll, Actor: cause.By, Post: other}, nil
-	case schema.FamilyFollower:
-		return schema.Told{Kind: social.NotifyFollow, Actor: other}, nil
-	case schema.FamilyApplicant:
-		return schema.Told{Kind: social.NotifyFollowRequest, Actor: other}, nil
-	case schema.FamilyAsked:
-		return d.toldOfFriend(user, other, cause)
-	}
-	if cause.Answers == user {
+	told := schema.NotificationOf(k, cause)
+	switch {
+	case told.Kind == social.NotifyFriendRequest:
+		return d.toldOfFriend(user, told.Actor, cause)
+	case told.Kind == social.NotifyMention && cause.Answers == user:
 		return schema.Told{}, nil
 	}
-	return schema.Told{Kind: social.NotifyMention, Actor: cause.By, Post: other}, nil
+	return told, nil
 }
 
 // toldOfFriend returns the notification of a friend request, or of its acceptance if the

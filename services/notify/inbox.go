@@ -50,11 +50,11 @@ func newEntry(id string, row crdt.Row, mark schema.ReadMark) (entry, error) {
 	return entry{id: id, told: told, read: mark.Has(id), dismissed: schema.IsSet(row, schema.FieldDismissed)}, err
 }
 
-// sift removes notifications that were dismissed, whose cause is gone, whose actor is blocked or muted,
+// sift removes notifications that were dismissed or are of an unknown kind, whose cause is gone, whose actor is blocked or muted,
 // that came after their thread was muted, or that who's preferences exclude.
 // The rest may still refer to a post that who cannot see.
 func (s *Service) sift(ctx context.Context, who social.Identity, all []entry) ([]entry, error) {
-	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed }))
+	all, err := s.unmuted(ctx, who, slices.DeleteFunc(all, func(e entry) bool { return e.dismissed || e.told.Kind == "" }))
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}

@@ -21,10 +21,10 @@ func (i item) post() string { return i.entries[0].told.Post }
 // groupKey returns the same key for notifications that are grouped into one item, and ""
 // for one that is never grouped.
 func groupKey(e entry) string {
-	switch e.told.Kind {
-	case social.NotifyLike, social.NotifyRepost:
+	switch e.told.Kind.Info().Grouping {
+	case social.GroupByPost:
 		return string(e.told.Kind) + ":" + e.told.Post
-	case social.NotifyFollow:
+	case social.GroupByDay:
 		return string(e.told.Kind) + ":" + social.TimeOf(e.id).Format(time.DateOnly)
 	}
 	return ""

@@ -248,6 +248,34 @@ func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
 	}
 }
 
+func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
+	t.Parallel()
+	h := build(t)
+	follow := h.tell(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
+	unknown := schema.Told{Kind: "later"}.ID(h.ada.User, hlc.At(h.now))
+	h.put(schema.Notification(h.ada.User, unknown), []byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x60, 0x60}) // code 200
+	if page := h.page(true, social.Cut{}); !slices.Equal(idsOf(page), []string{follow}) || page.Unread != 1 {
+		t.Errorf("the inbox is %+v", page)
+	}
+	if _, err := h.Get(t.Context(), h.ada, unknown); social.KindOf(err) != social.NotFound {
+		t.Errorf("reading it by id: %v", err)
+	}
+	if public, err := h.Public(t.Context(), h.ada.User, []string{unknown}); err != nil || public[0] != nil {
+		t.Errorf("operators get %v: %v", public, err)
+	}
+
+	var off social.NotificationPreferences
+	for _, kind := range social.NotificationKinds() {
+		*off.Of(kind) = social.NotifyOff
+	}
+	h.put(schema.NotifyPreference(h.ada.User, "later"), []byte(social.NotifyAll))
+	_, err := h.Prefer(t.Context(), h.ada, off)
+	h.must(err)
+	if got, err := h.Preferences(t.Context(), h.ada); err != nil || got != off {
+		t.Errorf("the preferences are %+v: %v", got, err)
+	}
+}
+
 // laggingOwner answers the reads that ask only one owner as if that had no rows yet.
 type laggingOwner struct{ store.Rows }
 

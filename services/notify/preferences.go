@@ -9,6 +9,10 @@ import (
 	"grapevine/store"
 )
 
+// maxPreferences bounds the preferences that are read. A later release may have stored some for kinds
+// that this one does not know, and each kind has a code of one byte.
+const maxPreferences = 255
+
 // Preferences returns, for each kind of notification, from whom who wants it. The default
 // is everybody.
 func (s *Service) Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error) {
@@ -20,7 +24,7 @@ func (s *Service) Preferences(ctx context.Context, who social.Identity) (social.
 }
 
 func (s *Service) preferences(ctx context.Context, user string) (p social.NotificationPreferences, err error) {
-	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotifyPreference, user, "", false, len(social.NotificationKinds())))
+	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotifyPreference, user, "", false, maxPreferences))
 	if err != nil {
 		return p, fmt.Errorf("read preferences of %s: %w", user, err)
 	}

@@ -104,18 +104,18 @@ func (s *Service) Public(ctx context.Context, user string, ids []string) ([]*soc
 	if err != nil {
 		return nil, err
 	}
+	all = slices.DeleteFunc(all, func(e entry) bool { return !e.told.Kind.Info().Public })
 	known, err := s.known(ctx, user, all, social.NotificationPreferences{})
 	if err != nil {
 		return nil, err
 	}
 	var public []entry
-	private := []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFollowRequest, social.NotifyPoll, social.NotifyEdit}
 	for _, e := range all {
 		stands, err := known.stands(user, e)
 		if err != nil {
 			return nil, err
 		}
-		if stands && !slices.Contains(private, e.told.Kind) {
+		if stands {
 			public = append(public, e)
 		}
 	}

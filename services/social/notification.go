@@ -6,92 +6,11 @@ import (
 	"time"
 )
 
-// NotificationKind is the kind of act that a user is notified of.
-type NotificationKind string
-
-// The kinds of notification.
-const (
-	NotifyMention       NotificationKind = "mention"
-	NotifyReply         NotificationKind = "reply"
-	NotifyLike          NotificationKind = "like"
-	NotifyRepost        NotificationKind = "repost"
-	NotifyFollow        NotificationKind = "follow"
-	NotifyFriendRequest NotificationKind = "friend_request"
-	NotifyFriendAccept  NotificationKind = "friend_accept"
-	NotifyFollowRequest NotificationKind = "follow_request"
-	NotifyQuote         NotificationKind = "quote"
-	NotifyPoll          NotificationKind = "poll" // a poll ended that the user made or voted in
-	NotifyEdit          NotificationKind = "edit" // of a post that the user reposted
-)
-
-// NotificationKinds are all kinds, in the order in which they are listed.
-func NotificationKinds() []NotificationKind {
-	return []NotificationKind{
-		NotifyMention, NotifyReply, NotifyLike, NotifyRepost, NotifyFollow, NotifyFriendRequest, NotifyFriendAccept, NotifyFollowRequest,
-		NotifyQuote, NotifyPoll, NotifyEdit,
-	}
-}
-
-// NotifyFrom says whose acts of one kind a user is notified of.
-type NotifyFrom string
-
-// The preferences of a kind.
-const (
-	NotifyAll       NotifyFrom = "all"
-	NotifyFollowing NotifyFrom = "following" // of those whom the user follows
-	NotifyOff       NotifyFrom = "off"
-)
-
-// NotificationPreferences says, for each kind, whose acts a user is notified of. In a
-// change, an empty kind stays as it is.
-type NotificationPreferences struct {
-	Mention       NotifyFrom `json:"mention,omitempty" enum:"all,following,off"`
-	Reply         NotifyFrom `json:"reply,omitempty" enum:"all,following,off"`
-	Like          NotifyFrom `json:"like,omitempty" enum:"all,following,off"`
-	Repost        NotifyFrom `json:"repost,omitempty" enum:"all,following,off"`
-	Follow        NotifyFrom `json:"follow,omitempty" enum:"all,following,off"`
-	FriendRequest NotifyFrom `json:"friend_request,omitempty" enum:"all,following,off"`
-	FriendAccept  NotifyFrom `json:"friend_accept,omitempty" enum:"all,following,off"`
-	FollowRequest NotifyFrom `json:"follow_request,omitempty" enum:"all,following,off"`
-	Quote         NotifyFrom `json:"quote,omitempty" enum:"all,following,off"`
-	Poll          NotifyFrom `json:"poll,omitempty" enum:"all,following,off"`
-	Edit          NotifyFrom `json:"edit,omitempty" enum:"all,following,off"`
-}
-
-// Of returns a pointer to the preference for a kind, or nil for an unknown kind.
-func (p *NotificationPreferences) Of(k NotificationKind) *NotifyFrom {
-	switch k {
-	case NotifyMention:
-		return &p.Mention
-	case NotifyReply:
-		return &p.Reply
-	case NotifyLike:
-		return &p.Like
-	case NotifyRepost:
-		return &p.Repost
-	case NotifyFollow:
-		return &p.Follow
-	case NotifyFriendRequest:
-		return &p.FriendRequest
-	case NotifyFriendAccept:
-		return &p.FriendAccept
-	case NotifyFollowRequest:
-		return &p.FollowRequest
-	case NotifyQuote:
-		return &p.Quote
-	case NotifyPoll:
-		return &p.Poll
-	case NotifyEdit:
-		return &p.Edit
-	}
-	return nil
-}
-
 // Notification tells a user what others did. P is the type of its post. A notification of
 // several acts has the id and the time of the newest.
 type Notification[P any] struct {
 	ID        string           `json:"id"`
-	Kind      NotificationKind `json:"kind" enum:"mention,reply,like,repost,follow,friend_request,friend_accept,follow_request,quote,poll,edit" doc:"poll: a poll that you made or voted in has ended. edit: a post that you reposted was edited. A direct message is a mention or reply whose post is direct."`
+	Kind      NotificationKind `json:"kind" doc:"poll: a poll that you made or voted in has ended. edit: a post that you reposted was edited. A direct message is a mention or reply whose post is direct."`
 	GroupKey  string           `json:"group_key,omitempty" doc:"The same for all notifications that are grouped into one item: likes of one post, reposts of one post, or follows on one day (UTC)."`
 	Actors    []User           `json:"actors" nullable:"false" doc:"The accounts that did it: at most three, newest first."`
 	Count     int              `json:"count" doc:"The number of accounts that did it."`
@@ -110,7 +29,7 @@ func ActOf(notification []byte) string {
 	if err := json.Unmarshal(notification, &n); err != nil || n.Kind == "" || len(n.Actors) != 1 {
 		return ""
 	}
-	if n.Kind == NotifyEdit { // each edit is another act
+	if n.Kind.Info().Recurs {
 		return n.ID
 	}
 	return string(n.Kind) + " " + n.Actors[0].ID + " " + n.Post.ID
@@ -131,7 +50,7 @@ type NotificationQuery struct {
 	Kinds   []NotificationKind // if not nil, only these
 	Actor   string             // only those caused by the account with this id
 	Group   string             // only those with this group key
-	Grouped []NotificationKind // the kinds to combine, of likes, reposts and follows
+	Grouped []NotificationKind // the kinds to combine, of those that have a Grouping
 }
 
 // The timelines that have a Marker.

@@ -24,7 +24,17 @@ func (w Webhook) Wants(event string) bool {
 	if event == WebhookTest || slices.Contains(w.Events, event) {
 		return true
 	}
-	return slices.Contains(w.Events, EveryNotification) && slices.Contains(NotificationKinds(), NotificationKind(event))
+	return slices.Contains(w.Events, EveryNotification) && NotificationKind(event).Info().Code != 0
+}
+
+// WebhookKinds returns the kinds of notification that the webhooks of operators, or of an account, can receive.
+func WebhookKinds(operators bool) (names []string) {
+	for _, kind := range notificationKinds {
+		if kind.Public || !operators {
+			names = append(names, string(kind.Kind))
+		}
+	}
+	return names
 }
 
 // Channels returns the channels whose messages are to be sent to a webhook.
@@ -57,7 +67,7 @@ const (
 // Idempotency-Key: registering again with the same key returns the first webhook.
 type NewWebhook struct {
 	URL         string   `json:"url" minLength:"1" maxLength:"2048" doc:"An http or https URL of a public host, unless the operator set webhook-allow-private. No user, password or fragment."`
-	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (mention, reply, like, repost, follow, friend_request, friend_accept, follow_request), * for all of them, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but not friend or follow requests."`
+	Events      []string `json:"events" minItems:"1" maxItems:"32" nullable:"false" doc:"Kinds of notification (any kind of a Notification), * for all of them, message:CHANNEL for the messages of a channel, post.updated and post.deleted. Operator webhooks can also use post, but only the kinds that are public."`
 	Description string   `json:"description,omitempty" maxLength:"200"`
 	Key         string   `json:"-"`
 }

@@ -77,10 +77,8 @@ func known(event string, operators bool) bool {
 		return true
 	case social.PostMade:
 		return operators
-	case string(social.NotifyFriendRequest), string(social.NotifyFollowRequest), string(social.NotifyPoll), string(social.NotifyEdit):
-		return !operators
 	}
-	return slices.Contains(social.NotificationKinds(), social.NotificationKind(event))
+	return slices.Contains(social.WebhookKinds(operators), event)
 }
 
 // foldEvents returns events sorted and without duplicates, with the names of channels
@@ -96,9 +94,8 @@ func foldEvents(events []string, operators bool) ([]string, error) {
 			}
 			event = social.MessageEvent + channel
 		case !known(event, operators):
-			return nil, social.InvalidField("events", "must be notification kinds (mention, reply, like, repost, follow, friend_accept and, for accounts, "+
-				"friend_request and follow_request), * for all kinds, message:CHANNEL, post.updated, post.deleted or, for operators, post; %.40q "+
-				"is not one of these", event)
+			return nil, social.InvalidField("events", "must be notification kinds (%s), * for all kinds, message:CHANNEL, post.updated, "+
+				"post.deleted or, for operators, post; %.40q is not one of these", strings.Join(social.WebhookKinds(operators), ", "), event)
 		}
 		folded = append(folded, event)
 	}

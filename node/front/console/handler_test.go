@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"grapevine/node/front/console"
+	"grapevine/services/social"
 )
 
 var files = sync.OnceValues(console.New)
@@ -120,6 +121,16 @@ func TestModulesDoNotImportEachOtherInACircle(t *testing.T) {
 	for path := range all {
 		if module := strings.TrimPrefix(path, console.Prefix); strings.HasSuffix(module, ".js") && !done[module] {
 			t.Errorf("nothing imports %s", module)
+		}
+	}
+}
+
+func TestConsoleHasWordingForEveryNotificationKind(t *testing.T) {
+	t.Parallel()
+	script := serve(t, "/console/inbox.js").Body.String()
+	for _, kind := range social.NotificationKinds() {
+		if !regexp.MustCompile(`(?m)^  ` + string(kind) + `: \['.+', '.+', '.+'\],$`).MatchString(script) {
+			t.Errorf("kinds in inbox.js needs an icon, a wording and a label for %s", kind)
 		}
 	}
 }

@@ -19,9 +19,7 @@ var fixedPolicy = map[string]string{
 }
 
 // policyKinds are the kinds of notification that the policy is about.
-var policyKinds = []social.NotificationKind{
-	social.NotifyMention, social.NotifyReply, social.NotifyLike, social.NotifyRepost, social.NotifyFollow, social.NotifyFollowRequest, social.NotifyQuote,
-}
+var policyKinds = social.NotificationKindsWhere(func(k social.NotificationKindInfo) bool { return k.MastodonType != "" && !k.Solicited })
 
 func (f *Front) notificationPolicyRoutes() {
 	f.handle("GET /api/v2/notifications/policy", member, "read:notifications", func(c *call) (any, error) {

@@ -13,19 +13,9 @@ const notificationPage pageSize = 40
 // inboxItem is a notification as the service returns it.
 type inboxItem = social.Notification[*social.Post]
 
-// notificationTypes has Mastodon's names for the kinds of notification. It has no friendships.
-var notificationTypes = map[social.NotificationKind]string{
-	social.NotifyMention: "mention", social.NotifyReply: "mention", social.NotifyLike: "favourite", social.NotifyRepost: "reblog",
-	social.NotifyFollow: "follow", social.NotifyFollowRequest: "follow_request",
-	social.NotifyQuote: "quote", social.NotifyPoll: "poll", social.NotifyEdit: "update",
-}
-
 // kindsOf returns the kinds of notification whose types are wanted. The result is never nil.
 func kindsOf(wanted func(name string) bool) []social.NotificationKind {
-	return slices.DeleteFunc(social.NotificationKinds(), func(kind social.NotificationKind) bool {
-		name, known := notificationTypes[kind]
-		return !known || !wanted(name)
-	})
+	return social.NotificationKindsWhere(func(k social.NotificationKindInfo) bool { return k.MastodonType != "" && wanted(k.MastodonType) })
 }
 
 // notification is Mastodon's Notification.
@@ -160,7 +150,7 @@ func (c *call) peopleOf(items []inboxItem) (map[string]person, error) {
 
 func (c *call) renderNotification(e inboxItem, people map[string]person) *notification {
 	n := &notification{
-		ID: e.ID, Type: notificationTypes[e.Kind], GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
+		ID: e.ID, Type: e.Kind.Info().MastodonType, GroupKey: groupKey(e), CreatedAt: e.CreatedAt,
 		Account: c.renderAccount(people[e.Actors[0].ID]), Status: c.renderStatus(e.Post, people),
 	}
 	if n.Type == "" || n.Account == nil || e.Post != nil && n.Status == nil {

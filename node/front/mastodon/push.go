@@ -20,10 +20,14 @@ type pushSubscription struct {
 	ServerKey string          `json:"server_key"`
 }
 
-// alerts are the types that a subscription can ask for. Those that Grapevine lacks are kept, so that an app's
-// settings stay as its user left them.
-var alerts = []string{
-	"mention", "favourite", "reblog", "follow", "follow_request", "quote", "poll", "update", "status", "quoted_update", "admin.sign_up", "admin.report",
+// alertTypes returns the types that a subscription can ask for. Those that Grapevine lacks are kept, so that an
+// app's settings stay as its user left them.
+func alertTypes() []string {
+	types := []string{"status", "quoted_update", "admin.sign_up", "admin.report"}
+	for _, kind := range kindsOf(func(string) bool { return true }) {
+		types = append(types, kind.Info().MastodonType)
+	}
+	return types
 }
 
 func (f *Front) pushRoutes() {
@@ -76,7 +80,7 @@ func (c *call) pushSettings() (social.PushSettings, error) {
 	given, _ := data["alerts"].(params)
 	policy, _ := scalar(data["policy"])
 	s := social.PushSettings{Alerts: map[string]bool{}, Policy: cmp.Or(policy, c.param("policy"))}
-	for _, name := range alerts {
+	for _, name := range alertTypes() {
 		var on bool
 		if err := assign(reflect.ValueOf(&on).Elem(), "data[alerts]["+name+"]", given[name]); err != nil {
 			return s, err
@@ -91,13 +95,6 @@ func (c *call) pushSubscription(s social.PushSubscription, err error) (any, erro
 	return pushSubscription{ID: s.ID, Endpoint: s.Endpoint, Standard: s.Standard, Alerts: s.Alerts, Policy: s.Policy, ServerKey: c.f.Push.PublicKey()}, err
 }
 
-// pushTitles has the title of a push message for each kind of notification, with a place for a name.
-var pushTitles = map[social.NotificationKind]string{
-	social.NotifyMention: "%s mentioned you", social.NotifyReply: "%s replied to you", social.NotifyLike: "%s liked your post",
-	social.NotifyRepost: "%s reposted your post", social.NotifyFollow: "%s followed you", social.NotifyFollowRequest: "%s asked to follow you",
-	social.NotifyQuote: "%s quoted your post", social.NotifyPoll: "A poll by %s has ended", social.NotifyEdit: "%s edited a post",
-}
-
 // maxPushBody bounds the characters of a push message's body.
 const maxPushBody = 140
 
@@ -105,9 +102,10 @@ const maxPushBody = 140
 // token, and use it to fetch the notification.
 func PushPayload(m push.Message) any {
 	n, actor := m.Notification, m.Notification.Actors[0]
-	title, body := pushTitles[n.Kind], actor.Bio
+	kind := n.Kind.Info()
+	title, body := kind.PushTitle, actor.Bio
 	if p := n.Post; p != nil {
-		if body = cmp.Or(p.ContentWarning, p.Text); p.Visibility == social.Direct && notificationTypes[n.Kind] == "mention" {
+		if body = cmp.Or(p.ContentWarning, p.Text); p.Visibility == social.Direct && kind.MastodonType == "mention" {
 			title = "%s sent you a message"
 		}
 	}
@@ -116,7 +114,7 @@ func PushPayload(m push.Message) any {
 		body = string(letters[:maxPushBody-1]) + "…"
 	}
 	payload := map[string]string{
-		"access_token": m.Token, "preferred_locale": "en", "notification_id": n.ID, "notification_type": notificationTypes[n.Kind],
+		"access_token": m.Token, "preferred_locale": "en", "notification_id": n.ID, "notification_type": kind.MastodonType,
 		"title": fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username)), "body": body,
 	}
 	// All else fits even if every character is escaped, but the address of the icon may not.

@@ -218,8 +218,7 @@ var kinds = [256]Kind{
 	FamilyListed:     {"lists of others", "user/owner/list", reverseOf(FamilyListMember), withList, leader, stays, private, 2},
 
 	// Notifications, and messages in channels.
-	FamilyNotification: {"notifications", "user/notification",
-		from(FamilyLike, FamilyRepost, FamilyReply, FamilyMentioned, FamilyFollower, FamilyAsked, FamilyApplicant, FamilyQuote, FamilyEdited, FamilyPollEnded), withPost, nobody, stays, plain, 2},
+	FamilyNotification:     {"notifications", "user/notification", notificationCauses, withPost, nobody, stays, plain, 2},
 	FamilyNotificationRead: {"read marker", "user/notification", source, withAccount, leader, stays, plain, 2},
 	FamilyNotifyPreference: {"notification settings", "user/kind", source, withAccount, leader, stays, plain, 2},
 	FamilyPublished:        {"messages in channels", "user/message", source, withAccount, leader, stays, plain, 2},

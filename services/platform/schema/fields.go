@@ -102,7 +102,7 @@ const (
 
 // The fields of a notification row.
 const (
-	FieldKind      uint8 = 1 // if the record has no number for it: see Notifying
+	FieldKind      uint8 = 1 // see legacy.go
 	FieldDismissed uint8 = 2
 )
 

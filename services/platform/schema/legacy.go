@@ -3,11 +3,14 @@ package schema
 import (
 	"slices"
 
+	"grapevine/crdt"
 	"grapevine/services/platform/text"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
-// This file reads posts that the first release wrote or edited, which have no current FieldNamed.
+// This file handles the stored forms of older releases: posts without a current FieldNamed, and
+// notifications stored as mentions.
 
 // targetFormer is target for a text that an earlier build has read. The post keeps the
 // hashtags and mentions that it found. If it is not known which user a name meant, a mention
@@ -32,4 +35,39 @@ func targetFormer(p *social.Post, found []text.Entity, edited bool) {
 		users[name] = p.Mentions[i]
 	}
 	p.Entities = text.Leading(found, users)
+}
+
+// Release 76f63e4 stores three kinds of notification as mentions, with the real kind in FieldKind,
+// and fails to read an inbox that has their codes. So they are written that way for as long as it may
+// be in the cluster, and read in both forms. Never add a kind here.
+func isLegacyKind(kind social.NotificationKind) bool {
+	return kind == social.NotifyQuote || kind == social.NotifyPoll || kind == social.NotifyEdit
+}
+
+// toLegacyKind returns the kind to store in a notification's value, and the fields of its row. It can be
+// deleted once 76f63e4 is no longer the previous release.
+func toLegacyKind(kind social.NotificationKind) (social.NotificationKind, []store.FieldValue) {
+	if isLegacyKind(kind) {
+		return social.NotifyMention, []store.FieldValue{Text(FieldKind, string(kind))}
+	}
+	return kind, nil
+}
+
+// fromLegacyKind returns the real kind of a notification, given the one in its value.
+func fromLegacyKind(stored social.NotificationKind, row crdt.Row) social.NotificationKind {
+	if kind := social.NotificationKind(TextOf(row, FieldKind)); isLegacyKind(kind) {
+		return kind
+	}
+	return stored
+}
+
+// legacyPreferencePrefix begins the keys of the preferences for the same three kinds.
+const legacyPreferencePrefix = "~"
+
+// legacyPreferenceName returns the name of a kind in the key of its preference.
+func legacyPreferenceName(kind social.NotificationKind) string {
+	if isLegacyKind(kind) {
+		return legacyPreferencePrefix + string(kind)
+	}
+	return string(kind)
 }

@@ -3,6 +3,7 @@ package schema
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,19 +29,12 @@ func NotificationRead(user, upTo string) store.Key { return pair(FamilyNotificat
 // of. Each kind has its own row: of two changes to one kind the later wins, and changes
 // to different kinds both take effect.
 func NotifyPreference(user string, kind social.NotificationKind) store.Key {
-	if !slices.Contains(notificationKinds[:], kind) {
-		kind = laterKind + kind
-	}
-	return pair(FamilyNotifyPreference, user, string(kind))
+	return pair(FamilyNotifyPreference, user, legacyPreferenceName(kind))
 }
-
-// laterKind makes the preferences for kinds without a number sort last. Earlier releases read only as
-// many rows as they know kinds.
-const laterKind = "~"
 
 // PreferenceKind returns the kind in a key of NotifyPreference.
 func PreferenceKind(k store.Key) social.NotificationKind {
-	return social.NotificationKind(strings.TrimPrefix(Other(k), laterKind))
+	return social.NotificationKind(strings.TrimPrefix(Other(k), legacyPreferencePrefix))
 }
 
 // Edited is the key of the latest edit of a post that a user had reposted before.
@@ -115,7 +109,7 @@ func DecodeCause(row crdt.Row) (Cause, error) {
 
 // Told is the content of a notification: what Actor did, and with which post.
 type Told struct {
-	Kind    social.NotificationKind
+	Kind    social.NotificationKind // empty for a kind that a later release added
 	Actor   string
 	Post    string // the post that is shown; empty for follows and friendships
 	Answers string // for a reply or a quote: the user's post that it refers to
@@ -130,10 +124,45 @@ type toldRecord struct {
 	Answers string
 }
 
-// notificationKinds are the numbers of social's kinds on disk.
-var notificationKinds = [...]social.NotificationKind{
-	1: social.NotifyMention, 2: social.NotifyReply, 3: social.NotifyLike, 4: social.NotifyRepost,
-	5: social.NotifyFollow, 6: social.NotifyFriendRequest, 7: social.NotifyFriendAccept, 8: social.NotifyFollowRequest,
+// causeFamilies has, for each kind of notification, the family of the rows from which it is derived. They lie
+// in the recipient's slot, and the kind's Subject determines their key: see Told.Cause.
+var causeFamilies = map[social.NotificationKind]store.Family{
+	social.NotifyMention:       FamilyMentioned,
+	social.NotifyReply:         FamilyReply,
+	social.NotifyLike:          FamilyLike,
+	social.NotifyRepost:        FamilyRepost,
+	social.NotifyFollow:        FamilyFollower,
+	social.NotifyFriendRequest: FamilyAsked,
+	social.NotifyFriendAccept:  FamilyAsked,
+	social.NotifyFollowRequest: FamilyApplicant,
+	social.NotifyQuote:         FamilyQuote,
+	social.NotifyPoll:          FamilyPollEnded,
+	social.NotifyEdit:          FamilyEdited,
+}
+
+// notificationCauses is the Origin of notifications.
+var notificationCauses = from(slices.Compact(slices.Sorted(maps.Values(causeFamilies)))...)
+
+// NotificationOf returns the notification that is derived from a row: the inverse of Told.Cause. If kinds share
+// the row's family, it has the first of them. It is zero if the family causes no notification.
+func NotificationOf(k store.Key, cause Cause) Told {
+	first, second, _ := Split(k)
+	for _, kind := range social.NotificationKinds() {
+		if causeFamilies[kind] != k.Family {
+			continue
+		}
+		switch kind.Info().Subject {
+		case social.SubjectAccount:
+			return Told{Kind: kind, Actor: second}
+		case social.SubjectOwnPost:
+			return Told{Kind: kind, Actor: second, Post: first}
+		case social.SubjectActorsPost:
+			return Told{Kind: kind, Actor: cause.By, Post: second}
+		case social.SubjectResponse:
+			return Told{Kind: kind, Actor: cause.By, Post: second, Answers: first}
+		}
+	}
+	return Told{}
 }
 
 // ID returns the id of a user's notification of an act at a time. It is deterministic, so
@@ -144,61 +173,44 @@ func (t Told) ID(user string, at hlc.Timestamp) string {
 }
 
 // Cause returns the key of the reverse index row in the user's slot from which the notification
-// is derived.
+// is derived. It is zero for an unknown kind.
 func (t Told) Cause(user string) store.Key {
-	switch t.Kind {
-	case social.NotifyLike:
-		return Like(t.Post, t.Actor)
-	case social.NotifyRepost:
-		return Repost(t.Post, t.Actor)
-	case social.NotifyReply:
-		return Reply(t.Answers, t.Post)
-	case social.NotifyMention:
-		return Mentioned(user, t.Post)
-	case social.NotifyQuote:
-		return Quote(t.Answers, t.Post)
-	case social.NotifyEdit:
-		return Edited(user, t.Post)
-	case social.NotifyPoll:
-		return PollEnded(user, t.Post)
-	case social.NotifyFollow:
-		return Follower(user, t.Actor)
-	case social.NotifyFollowRequest:
-		return Applicant(user, t.Actor)
-	default:
-		return Asked(user, t.Actor)
+	family := causeFamilies[t.Kind]
+	switch t.Kind.Info().Subject {
+	case social.SubjectAccount:
+		return pair(family, user, t.Actor)
+	case social.SubjectOwnPost:
+		return pair(family, t.Post, t.Actor)
+	case social.SubjectActorsPost:
+		return pair(family, user, t.Post)
+	case social.SubjectResponse:
+		return pair(family, t.Answers, t.Post)
 	}
+	return store.Key{}
 }
 
 // About returns the user's own post that a notification is about, "" if none.
 func (t Told) About() string {
-	switch t.Kind {
-	case social.NotifyLike, social.NotifyRepost:
+	if t.Kind.Info().Subject == social.SubjectOwnPost {
 		return t.Post
 	}
 	return t.Answers
 }
 
 // Notifying returns the mutation that writes a notification.
-//
-// Earlier releases fail on a kind whose number they do not know. So later kinds have none: they are
-// recorded as mentions, with the real kind in a field. An earlier release finds no mention with
-// their id, and skips them as it does one that was taken back.
 func Notifying(user, id string, t Told) store.Mutation {
-	m := store.Mutation{Key: Notification(user, id), Op: store.Put, Value: EncodeTold(t)}
-	if !slices.Contains(notificationKinds[:], t.Kind) {
-		m.Fields = []store.FieldValue{Text(FieldKind, string(t.Kind))}
-	}
-	return m
+	stored, fields := toLegacyKind(t.Kind)
+	t.Kind = stored
+	return store.Mutation{Key: Notification(user, id), Op: store.Put, Value: EncodeTold(t), Fields: fields}
 }
 
 // EncodeTold returns the value of a notification row.
 func EncodeTold(t Told) []byte {
-	kind := max(slices.Index(notificationKinds[:], t.Kind), 1)
-	return encode(toldRecord{Version: toldVersion, Kind: uint8(kind), Actor: t.Actor, Post: t.Post, Answers: t.Answers})
+	return encode(toldRecord{Version: toldVersion, Kind: t.Kind.Info().Code, Actor: t.Actor, Post: t.Post, Answers: t.Answers})
 }
 
-// DecodeTold reads a notification row.
+// DecodeTold reads a notification row. An unknown code is no error: the Kind is then empty, and the
+// notification must not be shown.
 func DecodeTold(row crdt.Row) (Told, error) {
 	value, err := birthValue(row)
 	if err != nil {
@@ -208,13 +220,7 @@ func DecodeTold(row crdt.Row) (Told, error) {
 	if err := decode(value, &rec, &rec.Version, toldVersion); err != nil {
 		return Told{}, fmt.Errorf("notification: %w", err)
 	}
-	if rec.Kind == 0 || int(rec.Kind) >= len(notificationKinds) {
-		return Told{}, fmt.Errorf("%w: notification of kind %d", ErrMalformed, rec.Kind)
-	}
-	kind := notificationKinds[rec.Kind]
-	if later := social.NotificationKind(TextOf(row, FieldKind)); later != "" && slices.Contains(social.NotificationKinds(), later) {
-		kind = later
-	}
+	kind := fromLegacyKind(social.NotificationKindOf(rec.Kind), row)
 	return Told{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
 }
 

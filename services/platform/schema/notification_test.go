@@ -1,11 +1,15 @@
 package schema_test
 
 import (
+	"bytes"
 	"testing"
 
+	"grapevine/crdt"
 	"grapevine/crdt/hlc"
 	"grapevine/services/platform/schema"
+	"grapevine/services/platform/servicetest"
 	"grapevine/services/social"
+	"grapevine/store"
 )
 
 func FuzzDecodeTold(f *testing.F) {
@@ -55,19 +59,63 @@ func TestAReadMarkHasWhatItWasMadeOf(t *testing.T) {
 	}
 }
 
-// Earlier releases read only the value of a notification, fail on a kind above 8, and show a
-// notification only if its id follows from its content.
-func TestEarlierReleasesSkipLaterKindsOfNotification(t *testing.T) {
+func TestEveryNotificationKindHasACause(t *testing.T) {
+	t.Parallel()
+	user, actor, own, other := social.NewID(7, at), social.NewID(9, at), social.NewID(7, at), social.NewID(9, at)
+	for _, kind := range social.NotificationKinds() {
+		want := map[social.NotificationSubject]schema.Told{
+			social.SubjectOwnPost: {Post: own}, social.SubjectActorsPost: {Post: other}, social.SubjectResponse: {Post: other, Answers: own},
+		}[kind.Info().Subject]
+		want.Kind, want.Actor = kind, actor
+		key := want.Cause(user)
+		if family := schema.KindOf(key.Family); !family.HasConsequences() || !schema.Cached(key.Family) || key.Slot != 7 {
+			t.Errorf("%s needs a line in causeFamilies, for a cached family with consequences; its cause is %v", kind, key)
+		}
+		if kind == social.NotifyFriendAccept { // fan-out tells it from a request
+			want.Kind = social.NotifyFriendRequest
+		}
+		if got := schema.NotificationOf(key, schema.Cause{By: actor}); got != want {
+			t.Errorf("the cause of %+v yields %+v", want, got)
+		}
+	}
+}
+
+// The bytes are those that 76f63e4 writes and reads. It fails on a code above 8.
+func TestNotificationsKeepTheStoredFormOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	user := social.NewID(7, at)
-	for _, kind := range []social.NotificationKind{social.NotifyQuote, social.NotifyPoll, social.NotifyEdit} {
-		told := schema.Told{Kind: kind, Actor: "actor", Post: "post"}
-		seen, err := schema.DecodeTold(born(schema.Notifying(user, "id", told).Value))
-		if err != nil || seen.Kind != social.NotifyMention || seen.ID(user, 1) == told.ID(user, 1) {
-			t.Errorf("%s is read as %+v, %v", kind, seen, err)
+	for kind, want := range map[social.NotificationKind]struct {
+		code              byte
+		field, preference string
+	}{
+		social.NotifyMention: {1, "", "mention"}, social.NotifyFollowRequest: {8, "", "follow_request"},
+		social.NotifyQuote: {1, "quote", "~quote"}, social.NotifyPoll: {1, "poll", "~poll"}, social.NotifyEdit: {1, "edit", "~edit"},
+	} {
+		content := schema.Told{Kind: kind, Actor: "a", Post: "p"}
+		rows, m := servicetest.New(nil), schema.Notifying(user, "id", content)
+		if _, err := rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{m}}); err != nil {
+			t.Fatal(err)
 		}
-		if schema.NotifyPreference(user, kind).Sort < schema.NotifyPreference(user, social.NotifyRepost).Sort {
-			t.Errorf("the preference for %s would displace one that they know", kind)
+		row, err := rows.Get(t.Context(), m.Key)
+		if err != nil || !bytes.Equal(m.Value, []byte{0x85, 1, want.code, 0x61, 'a', 0x61, 'p', 0x60}) || schema.TextOf(row, schema.FieldKind) != want.field {
+			t.Errorf("%s is stored as %x with the fields %v: %v", kind, m.Value, m.Fields, err)
 		}
+		for _, form := range []crdt.Row{row, born(schema.EncodeTold(content))} {
+			if got, err := schema.DecodeTold(form); err != nil || got != content {
+				t.Errorf("%s is read as %+v: %v", kind, got, err)
+			}
+		}
+		if key := schema.NotifyPreference(user, kind); schema.Other(key) != want.preference || schema.PreferenceKind(key) != kind {
+			t.Errorf("the preference for %s has the key %v", kind, key)
+		}
+	}
+}
+
+// Fan-out needs the actor and the post to delete the notification with them.
+func TestNotificationOfAnUnknownKindKeepsItsActorAndPost(t *testing.T) {
+	t.Parallel()
+	got, err := schema.DecodeTold(born([]byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x61, 'p', 0x61, 'q'}))
+	if err != nil || got.Kind != "" || got.Actor != "a" || got.About() != "q" || got.Cause("user") != (store.Key{}) {
+		t.Errorf("it is read as %+v: %v", got, err)
 	}
 }

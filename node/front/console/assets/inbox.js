@@ -9,13 +9,20 @@ import { approval, friendship, people as accounts } from './people.js';
 import { gist, rich } from './text.js';
 import { face, nameOf, person } from './users.js';
 
-// kinds has the icon and the wording of each kind of notification.
-const kinds = {
-  mention: ['reply', 'mentioned you'], reply: ['reply', 'replied to your post'], direct: ['direct', 'sent you a direct message'],
-  like: ['like', 'liked your post'], repost: ['repost', 'reposted your post'], quote: ['repost', 'quoted your post'],
-  edit: ['write', 'edited a post you reposted'], poll: ['poll', 'A poll you voted in has ended'],
-  follow: ['user', 'followed you'], follow_request: ['user', 'requested to follow you'],
-  friend_request: ['user', 'sent you a friend request'], friend_accept: ['user', 'accepted your friend request'],
+// kinds has, for each kind of notification, its icon, its wording and its label in the settings.
+export const kinds = {
+  mention: ['reply', 'mentioned you', 'Mentions'],
+  reply: ['reply', 'replied to your post', 'Replies'],
+  direct: ['direct', 'sent you a direct message'], // a mention or reply whose post is direct
+  like: ['like', 'liked your post', 'Likes'],
+  repost: ['repost', 'reposted your post', 'Reposts'],
+  quote: ['repost', 'quoted your post', 'Quotes'],
+  poll: ['poll', 'A poll you voted in has ended', 'Poll results'],
+  edit: ['write', 'edited a post you reposted', 'Edits of posts I reposted'],
+  follow: ['user', 'followed you', 'New followers'],
+  follow_request: ['user', 'requested to follow you', 'Follow requests'],
+  friend_request: ['user', 'sent you a friend request', 'Friend requests'],
+  friend_accept: ['user', 'accepted your friend request', 'New friends'],
 };
 const kindOf = (n) => (n.post?.visibility === 'direct' && ['mention', 'reply'].includes(n.kind) ? 'direct' : n.kind);
 

@@ -3,6 +3,7 @@
 
 import { again, area, ask, button, choice, dialog, editor, el, field, form, input, many, say, secret, submit } from './dom.js';
 import { call, get, logIn, logOut, part, post, postingDefaults, remember, send, viewer } from './api.js';
+import { kinds } from './inbox.js';
 import { languages } from './languages.js';
 import { imageField } from './media.js';
 import { notices } from './notices.js';
@@ -61,14 +62,10 @@ function password(path) {
   word('old-password', 'current_password', 'Current password', 'current-password'), word('new-password', 'new_password', 'New password', 'new-password', 'At least 8 characters'), submit('Change password')));
 }
 
-const kinds = {
-  mention: 'Mentions', reply: 'Replies', like: 'Likes', repost: 'Reposts', quote: 'Quotes', poll: 'Poll results', edit: 'Edits of posts I reposted',
-  follow: 'New followers', follow_request: 'Follow requests', friend_request: 'Friend requests', friend_accept: 'New friends',
-};
 const from = { all: 'From everyone', following: 'From people I follow', off: 'Off' };
 
 function notifications(preferences) {
-  return section('Notifications', Object.entries(kinds).map(([kind, label]) => {
+  return section('Notifications', Object.entries(kinds).filter(([, [, , label]]) => label).map(([kind, [, , label]]) => {
     const select = el('select', { id: `about-${kind}` }, Object.entries(from).map(([v, l]) => el('option', { value: v, selected: v === (preferences[kind] ?? 'all') }, l)));
     select.addEventListener('change', () => call('PATCH', '/v1/notifications/preferences', { [kind]: select.value }).then(() => say('Changes saved'), (error) => say(error.message, true)));
     return el('div', { class: 'row setting' }, el('label', { class: 'grow', for: select.id }, label), select);
