@@ -77,7 +77,7 @@ func (f fakeUsers) PostingDefaults(ctx context.Context, who social.Identity, ref
 func (f fakeUsers) SetPostingDefaults(ctx context.Context, who social.Identity, ref string, _ social.PostingDefaultsPatch) (social.PostingDefaults, error) {
 	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).write(ctx, who)
 }
-func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, _ social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.named(ref).do(ctx, who, cut)
 }
 

@@ -262,6 +262,9 @@ func (f fakePosts) Defaults(context.Context, social.Identity) (social.PostingDef
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	return &hello, f.named(id).do(ctx, viewer, social.Cut{})
 }
+func (f fakePosts) Views(ctx context.Context, viewer social.Identity, _ []string) ([]*social.Post, error) {
+	return []*social.Post{&hello}, f.do(ctx, viewer, social.Cut{})
+}
 func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _ social.PostPatch) (social.Post, error) {
 	return hello, f.named(id).write(ctx, who)
 }

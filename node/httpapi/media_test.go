@@ -26,6 +26,9 @@ func (f fakeMedia) Upload(ctx context.Context, who social.Identity, file io.Read
 func (f fakeMedia) Get(ctx context.Context, who social.Identity, id string) (social.Media, error) {
 	return social.Media{ID: postID}, f.named(id).do(ctx, who, social.Cut{})
 }
+func (f fakeMedia) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
+	return social.Media{ID: postID}, f.named(id).write(ctx, who)
+}
 func (f fakeMedia) Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error) {
 	return social.Media{ID: postID, Description: description}, f.named(id).write(ctx, who)
 }

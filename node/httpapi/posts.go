@@ -184,7 +184,7 @@ func (a *api) collectionRoutes() {
 	register(a, account, listing("list-bookmarks", "/v1/bookmarks", "List your bookmarks"), a.saved(social.MarkBookmark, a.Posts.Bookmarks))
 	register(a, account, listing("list-liked", "/v1/likes", "List the posts that you liked"), a.saved(social.MarkLike, a.Posts.Liked))
 	register(a, visitor, listing("list-pins", "/v1/users/{user}/pins", "List the posts that an account has pinned"), func(ctx context.Context, in *RelationInput) (*rawReply, error) {
-		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, in.cut()))
+		return a.pageOfPosts(a.Posts.Pinned(ctx, viewer(ctx), in.User, social.PostFilter{}, in.cut()))
 	})
 }
 

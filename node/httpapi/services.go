@@ -112,7 +112,7 @@ type Posts interface {
 	FollowTag(ctx context.Context, who social.Identity, tag string) error
 	UnfollowTag(ctx context.Context, who social.Identity, tag string) error
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
-	Pinned(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error)
+	Pinned(ctx context.Context, who social.Identity, ref string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error)
 	Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[*social.Post], error)
 	History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error)
 }

@@ -49,29 +49,21 @@ func (s *Service) isBlockedBy(ctx context.Context, user, other string) (bool, er
 	return slices.ContainsFunc(rows, crdt.Row.Exists), err
 }
 
-// Findable returns the users that a viewer may find by searching: not those that opted out or that
-// moderators limit, and none with a block in either direction. Muted accounts stay, so that they can
-// be found and unmuted.
-func (s *Service) Findable(ctx context.Context, viewer social.Identity, users []social.User) ([]social.User, error) {
-	blocked, err := s.Blocked(ctx, viewer.User, idsOf(users))
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(slices.Clone(users), func(u social.User) bool { return u.Unsearchable || u.Standing != "" || blocked[u.ID] }), nil
-}
-
-// Discoverable returns the users that a directory shows to a viewer: those of Findable that the
-// viewer does not mute.
+// Discoverable returns the users that a directory shows to a viewer: not those that opted out of search or
+// that moderators limit, and none that the viewer mutes, blocks or is blocked by.
 func (s *Service) Discoverable(ctx context.Context, viewer social.Identity, users []social.User) ([]social.User, error) {
-	users, err := s.Findable(ctx, viewer, users)
+	ids := idsOf(users)
+	blocked, err := s.Blocked(ctx, viewer.User, ids)
 	if err != nil {
 		return nil, err
 	}
-	muted, err := s.Muted(ctx, viewer.User, idsOf(users))
+	muted, err := s.Muted(ctx, viewer.User, ids)
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(users, func(u social.User) bool { return muted[u.ID] }), nil
+	return slices.DeleteFunc(slices.Clone(users), func(u social.User) bool {
+		return u.Unsearchable || u.Standing != "" || blocked[u.ID] || muted[u.ID]
+	}), nil
 }
 
 func idsOf(users []social.User) []string {

@@ -1,6 +1,7 @@
 package posts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -34,12 +35,14 @@ func (s *Service) Liked(ctx context.Context, who social.Identity, cut social.Cut
 }
 
 // Pinned lists the posts that the user of a ref has pinned and the viewer may see, newest first.
-func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[*social.Post], error) {
+// Of the filter, only WithMedia and Tag apply.
+func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
 		return social.Page[*social.Post]{}, err
 	}
-	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{}, cut)
+	tag := cmp.Or(social.FoldTag(f.Tag), f.Tag) // an invalid one matches nothing
+	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{WithMedia: f.WithMedia, Tag: tag}, cut)
 }
 
 // Quotes lists the posts that quote one, as far as the viewer may see them, newest first.
@@ -60,7 +63,7 @@ func (s *Service) Pin(ctx context.Context, who social.Identity, id string) error
 	if p.RepostOf != "" || p.Visibility == social.Direct {
 		return social.Errorf(social.Conflict, "reposts and direct posts cannot be pinned")
 	}
-	pins, err := s.Pinned(ctx, who, who.User, social.Cut{Limit: social.MaxPins})
+	pins, err := s.Pinned(ctx, who, who.User, social.PostFilter{}, social.Cut{Limit: social.MaxPins})
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"grapevine/services/media"
@@ -23,6 +24,8 @@ type Service struct {
 		Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error)
 		Defaults(ctx context.Context, who social.Identity) (social.PostingDefaults, error)
 		Repost(ctx context.Context, who social.Identity, id string) error
+		Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
+		Delete(ctx context.Context, who social.Identity, id string) error
 	}
 	Scheduler interface {
 		Schedule(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.Job, error)
@@ -36,9 +39,10 @@ type Service struct {
 	}
 	Media interface {
 		Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
+		Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error)
 		SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
 	}
-	// Limit is made by NewLimit. Beyond it, all methods fail with a *ratelimit.Error.
+	// Limit is made by NewLimit. Beyond it, all methods but Redraft fail with a *ratelimit.Error.
 	Limit *ratelimit.Limiter
 }
 
@@ -98,6 +102,18 @@ func (s *Service) hold(ctx context.Context, who social.Identity, n social.NewPos
 		return social.Job{}, err
 	}
 	return s.Moderation.Hold(ctx, who, n)
+}
+
+// Redraft deletes a post of who, and returns copies of its media for a new post, since the originals
+// are deleted with it. A file that cannot be copied is returned as it was: deleting matters more.
+func (s *Service) Redraft(ctx context.Context, who social.Identity, p *social.Post) ([]social.Media, error) {
+	files := slices.Clone(p.Media)
+	for i, m := range files {
+		if copied, err := s.Media.Duplicate(ctx, who, m.ID); err == nil {
+			files[i] = copied
+		}
+	}
+	return files, s.Posts.Delete(ctx, who, p.ID)
 }
 
 // Repost shares a public post with the account's followers.

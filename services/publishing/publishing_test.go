@@ -30,6 +30,7 @@ type world struct {
 	graph     *graph.Service
 	posts     *posts.Service
 	who       map[string]social.Identity
+	reports   []social.NewReport
 	upgrading bool
 }
 
@@ -76,7 +77,8 @@ func (w *world) Hold(_ context.Context, _ social.Identity, n social.NewPost) (so
 	return social.Job{Payload: schema.Document(schema.PendingPost(n))}, nil
 }
 
-func (w *world) Report(context.Context, social.Identity, social.NewReport) (social.Report, error) {
+func (w *world) Report(_ context.Context, _ social.Identity, n social.NewReport) (social.Report, error) {
+	w.reports = append(w.reports, n)
 	return social.Report{}, nil
 }
 

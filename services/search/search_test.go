@@ -203,6 +203,16 @@ func (w *world) Resolve(_ context.Context, ref string) (string, error) {
 	return "", social.Errorf(social.NotFound, "no %s", ref)
 }
 
+// Get implements search.Users.
+func (w *world) Get(ctx context.Context, ref string) (social.User, error) {
+	id, err := w.Resolve(ctx, ref)
+	if err != nil {
+		return social.User{}, err
+	}
+	found, err := w.GetMany(ctx, []string{id})
+	return found[0], err
+}
+
 // IDs implements posts.Directory.
 func (w *world) IDs(_ context.Context, names []string) ([]string, error) {
 	ids := make([]string, len(names))
@@ -491,6 +501,25 @@ func TestUsersAndTagsAreFoundAsTheyAreTyped(t *testing.T) {
 		if want := []social.TagFinding{{Tag: "vine", Posts: 14}, {Tag: "vinegar", Posts: 7}}; !slices.Equal(tags, want) {
 			t.Errorf("tags %+v, want %+v", tags, want)
 		}
+	})
+}
+
+func TestExactUsernameComesFirstUnlessItIsBlocked(t *testing.T) {
+	simulate(t, 1, func(t *testing.T, w *world) {
+		ada, bob := w.signUp("ada", "Ada Lovelace"), w.signUp("bob", "")
+		w.signUp("adam", "Ada")
+		w.settle()
+		want := func(onlyFollowed bool, names ...string) {
+			t.Helper()
+			page, err := w.UsersByName(t.Context(), bob, "ada", onlyFollowed, social.Cut{})
+			if err != nil || !slices.EqualFunc(page.Items, names, func(u social.User, name string) bool { return u.Username == name }) {
+				t.Errorf("found %+v, want %v: %v", page.Items, names, err)
+			}
+		}
+		want(false, "ada", "adam")
+		want(true)
+		w.blocked = map[string]bool{ada.User: true}
+		want(false, "adam")
 	})
 }
 

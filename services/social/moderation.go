@@ -44,6 +44,15 @@ type NewReport struct {
 	Comment string `json:"comment,omitempty" maxLength:"2000"`
 }
 
+// Complaint reports an account, or some of its posts, under a category instead of a free-form reason.
+type Complaint struct {
+	User     string   // the account's id
+	Posts    []string // ids of its posts
+	Rules    []string // numbers of the community's rules that it broke
+	Category string   // spam, legal, violation or other; empty means other, and Rules imply violation
+	Comment  string
+}
+
 // The kinds and states of a Report.
 const (
 	ReportComplaint = "report"

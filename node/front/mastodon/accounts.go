@@ -112,16 +112,3 @@ func (f *Front) directory(c *call) (any, error) {
 	}
 	return c.accounts(users)
 }
-
-// findable removes the users that search would not show to the viewer.
-func (c *call) findable(users []social.User) ([]social.User, error) {
-	return c.f.Graph.Findable(c.ctx, c.who, users)
-}
-
-func userIDs(users []social.User) []string {
-	ids := make([]string, len(users))
-	for i, u := range users {
-		ids[i] = u.ID
-	}
-	return ids
-}

@@ -71,11 +71,12 @@ type Config struct {
 	Scheduler     *builtin.Service
 }
 
-// Publishing takes what counts against the limit on posting.
+// Publishing is what the front needs of services/publishing.
 type Publishing interface {
 	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
 	Repost(ctx context.Context, who social.Identity, id string) error
-	Report(ctx context.Context, who social.Identity, in social.NewReport) (social.Report, error)
+	Redraft(ctx context.Context, who social.Identity, p *social.Post) ([]social.Media, error)
+	Complain(ctx context.Context, who social.Identity, c social.Complaint) (last social.Report, category string, err error)
 	Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error)
 	SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error)
 }

@@ -144,7 +144,7 @@ func (f *Front) editStatus(c *call) (any, error) {
 }
 
 // deleteStatus returns what an app needs to write the post anew: its text and, unless delete_media
-// is set, copies of its media. The originals go with the post.
+// is set, copies of its media.
 func (f *Front) deleteStatus(c *call) (any, error) {
 	var in struct {
 		DeleteMedia bool `param:"delete_media"`
@@ -160,12 +160,10 @@ func (f *Front) deleteStatus(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Text = &p.Text; !in.DeleteMedia {
-		for i, m := range p.Media {
-			if copied, err := f.Media.Duplicate(c.ctx, c.who, m.ID); err == nil { // deleting matters more
-				s.MediaAttachments[i] = c.attachment(copied)
-			}
-		}
+	if s.Text = &p.Text; in.DeleteMedia {
+		return s, f.Posts.Delete(c.ctx, c.who, p.ID)
 	}
-	return s, f.Posts.Delete(c.ctx, c.who, p.ID)
+	copies, err := f.Publishing.Redraft(c.ctx, c.who, p)
+	s.MediaAttachments = c.attachments(copies)
+	return s, err
 }

@@ -91,26 +91,8 @@ func (c *call) findAccounts(in searchInput, size pageSize) ([]*account, error) {
 	if name == "" || strings.Contains(name, "@") { // of another server
 		return nil, nil
 	}
-	// The account with that very name comes first, even before the index has it.
-	var exact []social.User
-	u, err := c.f.Users.Get(c.ctx, "@"+name)
-	if err == nil {
-		exact, err = c.findable([]social.User{u})
-	}
-	if err := unlessNoMatch(err); err != nil {
-		return nil, err
-	}
 	users, err := pageByOffset(c, size, func(cut social.Cut) (userPage, error) {
-		page, _, err := c.f.Search.Users(c.ctx, c.who, social.Search{Query: name}, cut)
-		if cut.Cursor == "" {
-			page.Items = slices.Concat(exact, slices.DeleteFunc(page.Items, func(o social.User) bool { return o.ID == u.ID }))
-		}
-		if err = unlessNoMatch(err); err == nil && in.Following && !c.who.Anonymous() {
-			var follows map[string]bool
-			follows, err = c.f.Graph.Follows(c.ctx, c.who.User, userIDs(page.Items))
-			page.Items = slices.DeleteFunc(page.Items, func(o social.User) bool { return !follows[o.ID] })
-		}
-		return page, err
+		return c.f.Search.UsersByName(c.ctx, c.who, name, in.Following, cut)
 	})
 	if err != nil {
 		return nil, err

@@ -1,7 +1,6 @@
 package mastodon
 
 import (
-	"slices"
 	"strings"
 
 	"grapevine/services/social"
@@ -117,13 +116,9 @@ func (f *Front) accountTimeline(c *call) (any, error) {
 		filter.Replies = new(false)
 	}
 	return c.timeline(func(cut social.Cut) (postPage, error) {
-		if !in.Pinned {
-			return f.Posts.ByAuthor(c.ctx, c.who, c.id(), filter, cut)
+		if in.Pinned {
+			return f.Posts.Pinned(c.ctx, c.who, c.id(), filter, cut)
 		}
-		page, err := f.Posts.Pinned(c.ctx, c.who, c.id(), cut)
-		page.Items = slices.DeleteFunc(page.Items, func(p *social.Post) bool {
-			return in.OnlyMedia && len(p.Media) == 0 || in.Tagged != "" && !slices.Contains(p.Tags, social.FoldTag(in.Tagged))
-		})
-		return page, err
+		return f.Posts.ByAuthor(c.ctx, c.who, c.id(), filter, cut)
 	})
 }

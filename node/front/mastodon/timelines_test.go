@@ -82,7 +82,10 @@ func TestAProfilesStatusesAreFiltered(t *testing.T) {
 	picture := ada.publish("#red", "media_ids", []string{ada.sendPicture("POST", "/api/v2/media", "file").at("id")})
 	answer := ada.publish("hi", "in_reply_to_id", other)
 	repost := ada.post(statuses+"/"+other+"/reblog", nil).at("id")
+	ada.post(statuses+"/"+picture+"/pin", nil)
+	ada.post(statuses+"/"+answer+"/pin", nil)
 	for query, want := range map[string]string{
+		"pinned=true&only_media=true": picture, "pinned=true&tagged=Red": picture, "pinned=true&tagged=123": "",
 		"only_media=true": picture, "tagged=Red": picture, "exclude_replies=1": repost + " " + picture, "exclude_reblogs=true&only_media=false": answer + " " + picture,
 	} {
 		ada.get("/api/v1/accounts/"+ada.id+"/statuses?"+query).has("*.id", want)

@@ -1,0 +1,55 @@
+package search
+
+import (
+	"context"
+	"slices"
+
+	"grapevine/services/social"
+)
+
+// UsersByName is Users for a name that is being typed. The account with exactly that username comes first,
+// even before the index has it, and a name that is not a valid query finds nobody else. If onlyFollowed is
+// set, a viewer who is logged in finds only the accounts that they follow.
+func (s *Service) UsersByName(ctx context.Context, viewer social.Identity, name string, onlyFollowed bool, cut social.Cut) (social.Page[social.User], error) {
+	page, _, err := s.Users(ctx, viewer, social.Search{Query: name}, cut)
+	if err = unlessNoMatch(err); err != nil {
+		return page, err
+	}
+	if cut.Cursor == "" {
+		if page.Items, err = s.exactFirst(ctx, viewer, name, page.Items); err != nil {
+			return page, err
+		}
+	}
+	if !onlyFollowed || viewer.Anonymous() {
+		return page, nil
+	}
+	ids := make([]string, len(page.Items))
+	for i, u := range page.Items {
+		ids[i] = u.ID
+	}
+	follows, err := s.cfg.Relations.Follows(ctx, viewer.User, ids)
+	page.Items = slices.DeleteFunc(page.Items, func(u social.User) bool { return !follows[u.ID] })
+	return page, err
+}
+
+// exactFirst puts the account with a username before the others, if the viewer may find it.
+func (s *Service) exactFirst(ctx context.Context, viewer social.Identity, name string, others []social.User) ([]social.User, error) {
+	exact, err := s.cfg.Users.Get(ctx, "@"+name)
+	if err != nil {
+		return others, unlessNoMatch(err)
+	}
+	others = slices.DeleteFunc(others, func(u social.User) bool { return u.ID == exact.ID })
+	blocked, err := s.cfg.Relations.Blocked(ctx, viewer.User, []string{exact.ID})
+	if err != nil || blocked[exact.ID] || !found(exact) {
+		return others, err
+	}
+	return slices.Insert(others, 0, exact), nil
+}
+
+// unlessNoMatch drops the error of a name that can match nothing.
+func unlessNoMatch(err error) error {
+	if kind := social.KindOf(err); kind == social.Invalid || kind == social.NotFound {
+		return nil
+	}
+	return err
+}
