@@ -75,11 +75,10 @@ func coloured(w io.Writer) bool {
 	return isTerminal(w) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
-// Colours for good and bad states, and bold, as SGR parameters (ECMA-48).
+// Colours for good and bad states, as SGR parameters (ECMA-48).
 const (
 	green = "32"
 	red   = "31;1"
-	bold  = "1"
 )
 
 // paint colours a text if colours are enabled.

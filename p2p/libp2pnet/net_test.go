@@ -1,6 +1,7 @@
 package libp2pnet
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"log/slog"
@@ -107,4 +108,14 @@ func counted(c prometheus.Counter) float64 {
 		panic(err)
 	}
 	return m.GetCounter().GetValue()
+}
+
+// Connect dials a peer at once, regardless of earlier failures.
+func (h *Host) Connect(ctx context.Context, id p2p.NodeID) error {
+	r, err := h.remote(id)
+	if err != nil {
+		return err
+	}
+	r.resetBackoff()
+	return h.connect(ctx, r)
 }

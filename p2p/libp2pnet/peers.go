@@ -1,7 +1,6 @@
 package libp2pnet
 
 import (
-	"context"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -69,20 +68,6 @@ func (h *Host) ResetBackoff(id p2p.NodeID) {
 		r.resetBackoff()
 	}
 	h.wakeKeeper()
-}
-
-// Connect ensures that there is a connection to the peer. It dials at once, regardless of
-// earlier failures. The error wraps p2p.ErrUnreachable.
-func (h *Host) Connect(ctx context.Context, id p2p.NodeID) error {
-	if id == h.self {
-		return nil
-	}
-	r, err := h.remote(id)
-	if err != nil {
-		return err
-	}
-	r.resetBackoff()
-	return h.connect(ctx, r)
 }
 
 // Reachable reports whether there is a connection to the peer right now.

@@ -77,7 +77,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 		w.must(w.posts.Bookmark(ctx, who, id))
 		w.write(store.Mutation{Key: schema.Vote(id, who.User), Op: store.Put, Value: []byte{0}})
 	}
-	_, err := w.posts.Edit(ctx, ann, post, "#other @eve")
+	_, err := w.posts.Revise(ctx, ann, post, social.PostPatch{Text: new("#other @eve")})
 	w.must(err)
 	w.must(w.posts.FollowTag(ctx, ann, "tag"))
 	w.listOf(ann, bob)
@@ -180,7 +180,7 @@ func TestWhatIsDoneWithAPostThatOnlyOneOwnerHasIsKept(t *testing.T) {
 	inBubble(t, func(w *world) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
 		post := w.post(ann, social.NewPost{Text: "hello"})
-		_, err := w.posts.Edit(t.Context(), ann, post, "hello again")
+		_, err := w.posts.Revise(t.Context(), ann, post, social.PostPatch{Text: new("hello again")})
 		w.must(err)
 		w.must(w.posts.Like(t.Context(), bob, post))
 		w.post(bob, social.NewPost{Text: "an answer", ReplyTo: post})

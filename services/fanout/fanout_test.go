@@ -126,7 +126,7 @@ func TestAnEditCostsNoWrite(t *testing.T) {
 		id := w.post(ann, social.NewPost{Text: "x"})
 		synctest.Wait()
 		_, before := w.rows.Counts()
-		_, err := w.posts.Edit(t.Context(), ann, id, "y")
+		_, err := w.posts.Revise(t.Context(), ann, id, social.PostPatch{Text: new("y")})
 		w.must(err)
 		synctest.Wait()
 		if _, after := w.rows.Counts(); after != before+1 {

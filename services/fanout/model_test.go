@@ -194,7 +194,7 @@ func (a *acts) one() {
 	case k < 8:
 		if p, ok := a.any(who.User, func(p social.Post) bool { return mine(p) && written(p) }); ok {
 			text := a.text()
-			_, err := a.posts.Edit(a.t.Context(), who, p.ID, text)
+			_, err := a.posts.Revise(a.t.Context(), who, p.ID, social.PostPatch{Text: new(text)})
 			a.must(err)
 			p.Tags = social.Tags(text)
 			if p.Visibility != social.Direct {

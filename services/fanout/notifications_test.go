@@ -99,7 +99,7 @@ func TestAnEditTellsWhomItMentionsAnewAndNoLongerWhomItDoesNot(t *testing.T) {
 		id := w.post(ann, social.NewPost{Text: "hello @bob"})
 		edit := func(text string) {
 			tick()
-			_, err := w.posts.Edit(w.t.Context(), ann, id, text)
+			_, err := w.posts.Revise(w.t.Context(), ann, id, social.PostPatch{Text: new(text)})
 			w.must(err)
 			synctest.Wait()
 		}
@@ -129,7 +129,7 @@ func TestADirectPostStaysForThoseWhomItsFirstTextNamed(t *testing.T) {
 		ann, bob, cat := w.signUp("ann"), w.signUp("bob"), w.signUp("cat")
 		id := w.post(ann, social.NewPost{Text: "hello @bob", Visibility: social.Direct})
 		tick()
-		p, err := w.posts.Edit(w.t.Context(), ann, id, "hello @cat")
+		p, err := w.posts.Revise(w.t.Context(), ann, id, social.PostPatch{Text: new("hello @cat")})
 		w.must(err)
 		w.wantTold(bob, "named by the first text", "mention by ann*")
 		w.wantTold(cat, "named by an edit")
@@ -154,7 +154,7 @@ func TestWhoWasAnsweredIsNotToldOfAMentionWhenTheAnsweredPostIsGone(t *testing.T
 		w.must(w.posts.Delete(w.t.Context(), ann, id))
 		w.wantTold(ann, "the answered post is deleted")
 		tick()
-		_, err := w.posts.Edit(w.t.Context(), bob, reply, "no @ann @cat")
+		_, err := w.posts.Revise(w.t.Context(), bob, reply, social.PostPatch{Text: new("no @ann @cat")})
 		w.must(err)
 		w.start(newLog(w), true, nil) // from the beginning of the log
 		w.wantTold(ann, "all is derived again")

@@ -131,9 +131,9 @@ func TestTagsFollowEditsAndDeletions(t *testing.T) {
 		synctest.Wait()
 		wantIDs(t, "one", w.tagged("one"), []string{id})
 		for _, text := range []string{"#two #three", "#four", "#two #four"} {
-			_, err := w.posts.Edit(t.Context(), ann, id, text)
+			_, err := w.posts.Revise(t.Context(), ann, id, social.PostPatch{Text: new(text)})
 			w.must(err)
-			_, err = w.posts.Edit(t.Context(), ann, hidden, text)
+			_, err = w.posts.Revise(t.Context(), ann, hidden, social.PostPatch{Text: new(text)})
 			w.must(err)
 			synctest.Wait()
 			for _, tag := range []string{"one", "two", "three", "four"} {
@@ -271,7 +271,7 @@ func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
 		synctest.Wait()
 		anns := []string{w.post(ann, social.NewPost{Text: "#tag @bob"}), w.post(ann, social.NewPost{Text: "x"})}
 		bobs := w.post(bob, social.NewPost{Text: "#tag @ann"})
-		_, err := w.posts.Edit(t.Context(), ann, anns[1], "#edited")
+		_, err := w.posts.Revise(t.Context(), ann, anns[1], social.PostPatch{Text: new("#edited")})
 		w.must(err)
 		anns = append(anns, w.post(ann, social.NewPost{Text: "y", ReplyTo: bobs}))
 		reply := w.post(bob, social.NewPost{Text: "y", ReplyTo: anns[0]})

@@ -193,7 +193,7 @@ func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
 		w.rest()
 		told := w.rowsOf(schema.FamilyNotification, bob)
 		for _, text := range []string{"#lost @eve", "#kept @bob, again"} {
-			_, err := w.posts.Edit(t.Context(), ann, id, text)
+			_, err := w.posts.Revise(t.Context(), ann, id, social.PostPatch{Text: new(text)})
 			w.must(err)
 			synctest.Wait()
 		}

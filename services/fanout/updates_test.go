@@ -48,7 +48,7 @@ func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
 		post := w.post(ann, social.NewPost{Text: "hello"})
 		edit := func(to string) {
 			tick()
-			_, err := w.posts.Edit(ctx, ann, post, to)
+			_, err := w.posts.Revise(ctx, ann, post, social.PostPatch{Text: new(to)})
 			w.must(err)
 			tick()
 		}

@@ -135,7 +135,7 @@ func TestEditsAndDeletionsGoToTheWebhooksOfThoseConcernedThatWantThem(t *testing
 		anns, bobs, eves, usual := w.hook(ann, changes...), w.hook(bob, changes...), w.hook(eve, changes...), w.hook(bob, "*")
 		post := w.post(ann, social.NewPost{Text: "hello @bob"})
 		synctest.Wait()
-		_, err := w.posts.Edit(w.t.Context(), ann, post, "hello")
+		_, err := w.posts.Revise(w.t.Context(), ann, post, social.PostPatch{Text: new("hello")})
 		w.must(err)
 		synctest.Wait()
 		time.Sleep(time.Millisecond)
@@ -163,7 +163,7 @@ func TestOperatorsGetThePublicEventsOfAllAccounts(t *testing.T) {
 		for _, p := range []string{hidden, post} {
 			synctest.Wait()
 			time.Sleep(time.Millisecond)
-			_, err := w.posts.Edit(w.t.Context(), ann, p, "hello again")
+			_, err := w.posts.Revise(w.t.Context(), ann, p, social.PostPatch{Text: new("hello again")})
 			w.must(err)
 			synctest.Wait()
 			time.Sleep(time.Millisecond)

@@ -15,7 +15,7 @@ func TestAReportKeepsWhatThePostSaidUntilItIsResolved(t *testing.T) {
 	inWorld(t, func(w *world) {
 		post := w.post(w.bob, "buy grapes")
 		r := w.report(w.eve, social.NewReport{Post: post, Reason: "spam"})
-		sure(w.Posts.Edit(w.ctx, w.bob, post, "harmless"))
+		sure(w.Posts.Revise(w.ctx, w.bob, post, social.PostPatch{Text: new("harmless")}))
 		w.shows("bob buy grapes "+w.eve.User, w.newest().Username, w.newest().Text, w.newest().Reporter)
 
 		sure(w.act(w.mia, social.NewAction{Action: social.ActDismiss, Report: r.ID}))

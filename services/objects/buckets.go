@@ -27,7 +27,6 @@ var (
 	ErrBuckets  = social.Errorf(social.Conflict, "the account has reached the limit of %d buckets; delete one first", social.MaxBuckets)
 	ErrNoObject = social.Errorf(social.NotFound, "there is no such object")
 	ErrNoUpload = social.Errorf(social.NotFound, "there is no such upload")
-	ErrChanged  = social.Errorf(social.Conflict, "the object has changed")
 	ErrLongKey  = social.InvalidField("key", "must have at most %d bytes", social.MaxObjectKey)
 )
 

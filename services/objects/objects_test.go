@@ -21,6 +21,9 @@ import (
 	"grapevine/store"
 )
 
+// errChanged is how a condition of the tests refuses a write.
+var errChanged = social.Errorf(social.Conflict, "the object has changed")
+
 type world struct {
 	t       *testing.T
 	rows    *servicetest.Store
@@ -162,7 +165,7 @@ func TestOfConcurrentPutsOneFileStaysAndOneConditionHolds(t *testing.T) {
 		all.Go(func() {
 			err := w.put(b, "once", func(present *social.Object) error {
 				if present != nil {
-					return objects.ErrChanged
+					return errChanged
 				}
 				return nil
 			})

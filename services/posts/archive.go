@@ -73,16 +73,13 @@ func archived(id string, row crdt.Row) (social.ArchivedPost, error) {
 	return social.ArchivedPost{Post: p, OriginalText: original}, err
 }
 
-// MaxImport bounds the posts of one Import.
-const MaxImport = 100
-
 // importBytes bounds the texts of one write of an import.
 const importBytes = store.MaxWrite / 4
 
 // clockSlack is how far the time of an archived post may lie ahead of this node's clock.
 const clockSlack = time.Minute
 
-// Import creates copies of up to MaxImport archived posts for who. It returns a result
+// Import creates copies of up to 100 archived posts for who. It returns a result
 // for each.
 //
 // The id of a copy is derived from the account and the archived id, so that importing
@@ -153,7 +150,7 @@ func (s *Service) importing(who social.Identity, n int) *importing {
 	return &importing{Service: s, who: who, slot: slot, skipped: make([]string, n), ids: map[string]string{}}
 }
 
-// ImportEdits records up to MaxImport archived texts of posts that Import created for
+// ImportEdits records up to 100 archived texts of posts that Import created for
 // who. For each it returns the reason for skipping it, or "".
 func (s *Service) ImportEdits(ctx context.Context, who social.Identity, edits []social.ArchivedEdit) (skipped []string, err error) {
 	im := s.importing(who, len(edits))

@@ -92,7 +92,7 @@ func TestAnEditLeadsWhereItsTextDoes(t *testing.T) {
 	for _, v := range []social.Visibility{social.Public, social.Direct} {
 		p := f.post(t, f.ann, social.NewPost{Text: "@eve", Visibility: v})
 		f.at.Add(1000)
-		edited, err := f.Edit(t.Context(), f.ann, p.ID, "@bob, not @eve or @nobody")
+		edited, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new("@bob, not @eve or @nobody")})
 		if err != nil {
 			t.Fatal(err)
 		}

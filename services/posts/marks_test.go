@@ -119,7 +119,7 @@ func TestARepostShowsTheOriginalAndGoesWithIt(t *testing.T) {
 	if got.RepostOf != p.ID || got.Reposted == nil || got.Reposted.Text != "x" || !got.Reposted.Viewer.Reposted || got.Counts != nil {
 		t.Errorf("repost %+v of %+v", got, got.Reposted)
 	}
-	_, err := f.Edit(t.Context(), f.bob, id, "y")
+	_, err := f.Revise(t.Context(), f.bob, id, social.PostPatch{Text: new("y")})
 	wantKind(t, "edit of a repost", err, social.Conflict, "")
 	answer := f.post(t, f.eve, social.NewPost{Text: "y", ReplyTo: id})
 	if answer.ReplyTo != p.ID {
@@ -235,7 +235,7 @@ func TestAHistoryHasEveryTextNewestFirstOverAllPages(t *testing.T) {
 	p := f.post(t, f.ann, social.NewPost{Text: "0"})
 	for i := range 9 {
 		f.at.Add(1000)
-		if _, err := f.Edit(t.Context(), f.ann, p.ID, fmt.Sprint(i+1)); err != nil {
+		if _, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new(fmt.Sprint(i + 1))}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -269,7 +269,7 @@ func TestEditsOfOneMillisecondAreInTheOrderInWhichTheyTookEffect(t *testing.T) {
 		if i == 5 {
 			f.at.Add(-3) // by a node whose clock is behind
 		}
-		if _, err := f.Edit(t.Context(), f.ann, p.ID, fmt.Sprint(i+1)); err != nil {
+		if _, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new(fmt.Sprint(i + 1))}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -305,7 +305,7 @@ func TestAPostIsNotEditedForEver(t *testing.T) {
 	if _, err := f.rows.Write(t.Context(), store.Write{Mutations: ms}); err != nil {
 		t.Fatal(err)
 	}
-	_, err := f.Edit(t.Context(), f.ann, p.ID, "z")
+	_, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new("z")})
 	wantKind(t, "one edit too many", err, social.Conflict, "")
 }
 

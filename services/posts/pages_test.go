@@ -40,7 +40,10 @@ func TestAPageThatIsAskedForAgainIsKeptUntilAnythingOnItChanges(t *testing.T) {
 			f.put(t, schema.User(names["zed"]))
 			return nil
 		},
-		func() error { _, err := f.Edit(ctx, far, quoted.ID, "ask nobody"); return err },
+		func() error {
+			_, err := f.Revise(ctx, far, quoted.ID, social.PostPatch{Text: new("ask nobody")})
+			return err
+		},
 		func() error { return f.Delete(ctx, f.eve, original.ID) },
 	} {
 		before := read()

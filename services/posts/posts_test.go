@@ -162,7 +162,7 @@ func TestAnEditShowsAtOnceAndKeepsMentions(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.at.Add(5000)
-	edited, err := f.Edit(t.Context(), f.ann, p.ID, "bye")
+	edited, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new("bye")})
 	if err != nil || edited.Text != "bye" || edited.EditedAt == nil || edited.EditedAt.Sub(p.CreatedAt) != 5*time.Second {
 		t.Fatalf("%+v, %v", edited, err)
 	}
@@ -201,7 +201,7 @@ func TestLinesOfAPostEndAlike(t *testing.T) {
 	if p.Text != "a\nb\nc" {
 		t.Errorf("%q", p.Text)
 	}
-	if p, err := f.Edit(t.Context(), f.ann, p.ID, "d\r\ne"); err != nil || p.Text != "d\ne" {
+	if p, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new("d\r\ne")}); err != nil || p.Text != "d\ne" {
 		t.Errorf("%q: %v", p.Text, err)
 	}
 }
@@ -210,13 +210,13 @@ func TestOnlyTheAuthorChangesAPost(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	p := f.post(t, f.ann, social.NewPost{Text: "x"})
-	_, err := f.Edit(t.Context(), f.bob, p.ID, "y")
+	_, err := f.Revise(t.Context(), f.bob, p.ID, social.PostPatch{Text: new("y")})
 	wantKind(t, "edit", err, social.Forbidden, "")
 	wantKind(t, "delete", f.Delete(t.Context(), f.bob, p.ID), social.Forbidden, "")
 	wantKind(t, "anonymous", f.Delete(t.Context(), social.Identity{}, p.ID), social.Unauthenticated, "")
-	_, err = f.Edit(t.Context(), f.ann, "nothing", "y")
+	_, err = f.Revise(t.Context(), f.ann, "nothing", social.PostPatch{Text: new("y")})
 	wantKind(t, "unknown", err, social.NotFound, "")
-	_, err = f.Edit(t.Context(), f.ann, p.ID, " ")
+	_, err = f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new(" ")})
 	wantKind(t, "empty", err, social.Invalid, "text")
 }
 

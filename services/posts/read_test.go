@@ -51,7 +51,7 @@ func TestVisibilityIsEnforcedOnEveryWay(t *testing.T) {
 			}
 			if !seen {
 				wantKind(t, name, getErr, social.NotFound, "")
-				_, err := f.Edit(t.Context(), c.viewer, id, "y")
+				_, err := f.Revise(t.Context(), c.viewer, id, social.PostPatch{Text: new("y")})
 				if k := social.KindOf(err); k != social.NotFound && k != social.Unauthenticated {
 					t.Errorf("%s edits what it cannot see: %v", name, err)
 				}
@@ -118,7 +118,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 	if err != nil || again.ID != reply.ID || again.ReplyTo+again.ReplyToAuthor != "" {
 		t.Errorf("posted again it is %+v, %v", again, err)
 	}
-	edited, err := f.Edit(t.Context(), f.bob, reply.ID, "z")
+	edited, err := f.Revise(t.Context(), f.bob, reply.ID, social.PostPatch{Text: new("z")})
 	if err != nil || edited.ReplyTo+edited.ReplyToAuthor != "" {
 		t.Errorf("edited it is %+v, %v", edited, err)
 	}
@@ -224,7 +224,7 @@ func TestNoReaderSeesATextOlderThanAnAcknowledgedEdit(t *testing.T) {
 		})
 	}
 	for i := range int64(300) {
-		if _, err := f.Edit(t.Context(), f.ann, p.ID, fmt.Sprint(i)); err != nil {
+		if _, err := f.Revise(t.Context(), f.ann, p.ID, social.PostPatch{Text: new(fmt.Sprint(i))}); err != nil {
 			t.Error(err)
 		}
 		acknowledged.Store(i)
@@ -253,7 +253,7 @@ func TestAPostOfAPartitionThatIsNotOwnedIsNotCached(t *testing.T) {
 		t.Errorf("%q, %v", got.Text, err)
 	}
 	// This node is not notified of an edit made before it becomes an owner.
-	if _, err := s.Edit(t.Context(), who, p.ID, "new"); err != nil {
+	if _, err := s.Revise(t.Context(), who, p.ID, social.PostPatch{Text: new("new")}); err != nil {
 		t.Fatal(err)
 	}
 	owned = true

@@ -236,11 +236,6 @@ func creation(p social.Post, answered string) store.Write {
 	return write
 }
 
-// Edit replaces the text of a post by who.
-func (s *Service) Edit(ctx context.Context, who social.Identity, id, t string) (social.Post, error) {
-	return s.Revise(ctx, who, id, social.PostPatch{Text: &t})
-}
-
 // Revise changes a post by who. The previous text is kept. The mentions change with the text,
 // except for direct posts and while names cannot be resolved. Recipients never change. Media
 // that the post no longer has are deleted.

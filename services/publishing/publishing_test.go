@@ -169,7 +169,7 @@ func TestAFollowersOnlyPostAlsoReachesItsRecipients(t *testing.T) {
 	p := w.post("bob", hugs)
 	w.reaches(p, "followers: bob cyd fan")
 
-	p = must(w.posts.Edit(t.Context(), w.who["bob"], p.ID, "@ann hugs"))
+	p = must(w.posts.Revise(t.Context(), w.who["bob"], p.ID, social.PostPatch{Text: new("@ann hugs")}))
 	w.reaches(p, "followers: bob cyd fan")
 	if !slices.Contains(p.Mentions, w.who["cyd"].User) {
 		t.Errorf("an edit dropped a recipient from the mentions: %+v", p)
@@ -198,7 +198,7 @@ func TestAnAddressOnThePublicHostIsAMention(t *testing.T) {
 		w.refuses("ann", direct("hi", address), "there is no account")
 	}
 	open := w.post("ann", social.NewPost{Text: "hi"})
-	if edited := must(w.posts.Edit(t.Context(), w.who["ann"], open.ID, "hi @bob@social.example.org")); !slices.Equal(edited.Mentions, []string{w.who["bob"].User}) {
+	if edited := must(w.posts.Revise(t.Context(), w.who["ann"], open.ID, social.PostPatch{Text: new("hi @bob@social.example.org")})); !slices.Equal(edited.Mentions, []string{w.who["bob"].User}) {
 		t.Errorf("an edit mentions %v", edited.Mentions)
 	}
 }

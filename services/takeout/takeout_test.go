@@ -181,7 +181,7 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 	old.post(ann, social.NewPost{Text: "to bob's", ReplyTo: bobs.ID})
 	for _, text := range []string{"second", "first, edited, to @bob"} {
 		old.at = old.at.Add(time.Minute)
-		_, err = old.posts.Edit(t.Context(), ann, first.ID, text)
+		_, err = old.posts.Revise(t.Context(), ann, first.ID, social.PostPatch{Text: new(text)})
 		old.must(err)
 	}
 
@@ -238,7 +238,7 @@ func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	old.must(old.graph.Follow(t.Context(), ann, ann.User, bob.User))
 	own := old.post(ann, social.NewPost{Text: "own", Key: "k"})
 	old.at = old.at.Add(time.Minute)
-	_, err := old.posts.Edit(t.Context(), ann, own.ID, "edited")
+	_, err := old.posts.Revise(t.Context(), ann, own.ID, social.PostPatch{Text: new("edited")})
 	old.must(err)
 	old.must(old.posts.Like(t.Context(), ann, own.ID))
 	old.must(old.posts.FollowTag(t.Context(), ann, "tea"))
@@ -389,7 +389,7 @@ func TestTheLongestPostsFitALineAndAWrite(t *testing.T) {
 	ann, eve := w.signUp("ann"), w.signUp("eve")
 	for range 20 {
 		p := w.post(ann, social.NewPost{Text: strings.Repeat("\u2028x", social.MaxText/2)})
-		_, err := w.posts.Edit(t.Context(), ann, p.ID, strings.Repeat("🍇", social.MaxText))
+		_, err := w.posts.Revise(t.Context(), ann, p.ID, social.PostPatch{Text: new(strings.Repeat("🍇", social.MaxText))})
 		w.must(err)
 	}
 	if done := w.take(eve, w.export(ann)); done.Posts != 20 {

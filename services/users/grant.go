@@ -123,16 +123,6 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 	return t.Identity, true
 }
 
-// Active reports whether the token of an identity would be accepted, apart from its expiry. It needs
-// User, TokenID, Generation and App.
-func (s *Service) Active(ctx context.Context, who social.Identity) (bool, error) {
-	good, err := s.stands(ctx, who)
-	if social.KindOf(err) == social.Unauthenticated || errors.Is(err, errPending) {
-		return false, nil
-	}
-	return good, err
-}
-
 // CreateForApp is Create without a log-in: the caller grants access to the identity that it returns.
 // The e-mail address may be empty. Its owner can log in with it at once, and is sent a code that
 // confirms it.

@@ -63,9 +63,6 @@ func (a *Reader) header() error {
 	return nil
 }
 
-// Header returns the header of the archive.
-func (a *Reader) Header() Header { return a.read.Header }
-
 // Close releases the decoder. It does not close the underlying reader.
 func (a *Reader) Close() { a.decoder.Close() }
 

@@ -16,6 +16,9 @@ import (
 	"grapevine/store"
 )
 
+// errChanged is how a condition of the tests refuses a write.
+var errChanged = social.Errorf(social.Conflict, "the object has changed")
+
 // In each round all nodes at once put, copy over or delete an object, on condition that it is still
 // the one that they saw.
 func TestOfConditionalChangesThroughDifferentNodesOneSucceeds(t *testing.T) {
@@ -39,7 +42,7 @@ func TestOfConditionalChangesThroughDifferentNodesOneSucceeds(t *testing.T) {
 				if present == nil && seen.File == "" || present != nil && present.File == seen.File {
 					return nil
 				}
-				return objects.ErrChanged
+				return errChanged
 			}
 			var won atomic.Int32
 			var all sync.WaitGroup
@@ -59,7 +62,7 @@ func TestOfConditionalChangesThroughDifferentNodesOneSucceeds(t *testing.T) {
 					}
 					if err == nil {
 						won.Add(1)
-					} else if !errors.Is(err, objects.ErrChanged) {
+					} else if !errors.Is(err, errChanged) {
 						t.Error(err)
 					}
 				})

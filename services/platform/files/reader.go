@@ -52,9 +52,6 @@ func (s *Service) Open(ctx context.Context, id string) (*Reader, error) {
 	return &Reader{ctx: ctx, cancel: cancel, s: s, file: f}, nil
 }
 
-// File describes the file.
-func (r *Reader) File() File { return r.file }
-
 // Seek implements io.Seeker. It reads nothing.
 func (r *Reader) Seek(offset int64, whence int) (int64, error) {
 	switch whence {

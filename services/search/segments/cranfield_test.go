@@ -145,7 +145,7 @@ func (c cranfield) ours(t *testing.T, n int) func(string) []string {
 	batches := make([]text.Batch, n)
 	for id, d := range c.docs {
 		i := int(id[25]+id[24]*7) % n
-		batches[i].Put = append(batches[i].Put, text.Post{ID: id, Author: "a", Text: d, Public: true}.Document())
+		batches[i].Put = append(batches[i].Put, new(text.Analyzer).Post(text.Post{ID: id, Author: "a", Text: d, Public: true}))
 	}
 	for i := range nodes {
 		nodes[i] = open(t, t.TempDir())

@@ -92,7 +92,7 @@ func grow(t *testing.T, x *segments.Index, i int) {
 func segment(i int) (b text.Batch) {
 	for j := range 20 {
 		n := 20*i + j
-		b.Put = append(b.Put, makePost(n, fmt.Sprintf("grape vine%d wine%d #harvest%d", n, n*n, n%17)).Document())
+		b.Put = append(b.Put, new(text.Analyzer).Post(makePost(n, fmt.Sprintf("grape vine%d wine%d #harvest%d", n, n*n, n%17))))
 	}
 	return b
 }

@@ -44,7 +44,7 @@ func TestTheDiskAndTheMemoryAnswerAlike(t *testing.T) {
 				for i := range words {
 					words[i] = vocabulary[random.IntN(len(vocabulary))]
 				}
-				b.Put = append(b.Put, makePost(id, strings.Join(words, " ")).Document())
+				b.Put = append(b.Put, new(text.Analyzer).Post(makePost(id, strings.Join(words, " "))))
 			}
 		}
 		for _, e := range []text.Engine{disk, memory} {
@@ -80,11 +80,11 @@ func TestPostsForFollowersChangeNothingForOthersOnDisk(t *testing.T) {
 			switch p.Public = id%2 == 0; {
 			case random.IntN(8) > 0:
 			case !p.Public:
-				hidden.Put = append(hidden.Put, p.Document())
+				hidden.Put = append(hidden.Put, new(text.Analyzer).Post(p))
 			case random.IntN(3) == 0:
 				public.Remove = append(public.Remove, p.ID)
 			default:
-				public.Put = append(public.Put, p.Document())
+				public.Put = append(public.Put, new(text.Analyzer).Post(p))
 			}
 		}
 		for _, err := range []error{without.Apply(public), with.Apply(public), with.Apply(hidden)} {
@@ -163,7 +163,7 @@ func TestWhatIsDurableIsThereAfterAReopening(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	x := open(t, dir)
-	store(t, x, text.Batch{Put: []text.Document{makePost(1, "grape").Document()}, Notes: map[string][]byte{"n": []byte("v")}})
+	store(t, x, text.Batch{Put: []text.Document{new(text.Analyzer).Post(makePost(1, "grape"))}, Notes: map[string][]byte{"n": []byte("v")}})
 	if err := x.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func fill(t testing.TB, x *segments.Index, n int) {
 	t.Helper()
 	var b text.Batch
 	for i := range n {
-		b.Put = append(b.Put, makePost(i, fmt.Sprint("grape ", i)).Document())
+		b.Put = append(b.Put, new(text.Analyzer).Post(makePost(i, fmt.Sprint("grape ", i))))
 	}
 	store(t, x, b)
 }
@@ -272,7 +272,7 @@ func BenchmarkSearch(b *testing.B) {
 	for i := 0; i < 100_000; i += 1000 {
 		var chunk text.Batch
 		for j := range 1000 {
-			chunk.Put = append(chunk.Put, makePost(i+j, sentence(zipf, random)).Document())
+			chunk.Put = append(chunk.Put, new(text.Analyzer).Post(makePost(i+j, sentence(zipf, random))))
 		}
 		if err := x.Apply(chunk); err != nil {
 			b.Fatal(err)
@@ -339,7 +339,7 @@ func TestEveryOccurrenceOfAWordIsKeptHoweverManyThereAre(t *testing.T) {
 	disk, memory := open(t, t.TempDir()), new(text.Memory)
 	var b text.Batch
 	for i, n := range []int{1, 63, 64, 65, 2, 200, 9000, 3} {
-		b.Put = append(b.Put, makePost(3*i+1, strings.Repeat("grapes grow ", n)).Document())
+		b.Put = append(b.Put, new(text.Analyzer).Post(makePost(3*i+1, strings.Repeat("grapes grow ", n))))
 	}
 	_ = memory.Apply(b) // never fails
 	store(t, disk, b)
@@ -360,7 +360,7 @@ func TestASnapshotStaysAsItWasWhileFilesAreMergedAndFewRemain(t *testing.T) {
 	disk, memory := open(t, dir), new(text.Memory)
 	change := func(puts int) (b text.Batch) {
 		for range puts {
-			b.Put = append(b.Put, makePost(random.IntN(3000), fmt.Sprint("grape g", random.IntN(500), " grape")).Document())
+			b.Put = append(b.Put, new(text.Analyzer).Post(makePost(random.IntN(3000), fmt.Sprint("grape g", random.IntN(500), " grape"))))
 		}
 		for range 30 {
 			b.Remove = append(b.Remove, makePost(random.IntN(3000), "").ID)

@@ -76,9 +76,6 @@ func once(texts ...string) (terms []Term) {
 	return terms
 }
 
-// Document returns the document of a post.
-func (p Post) Document() Document { return new(Analyzer).Post(p) }
-
 // Post returns the document of a post, which is valid until Reset.
 func (a *Analyzer) Post(p Post) Document {
 	const usualOthers = 2

@@ -24,7 +24,7 @@ func newCorpus(t testing.TB, texts ...string) *corpus {
 	for i, s := range texts {
 		id := social.NewID(1, time.UnixMilli(int64(i+1)))
 		c.ids = append(c.ids, id)
-		b.Put = append(b.Put, text.Post{ID: id, Author: fmt.Sprint("author", i%2), Text: s, Tags: social.Tags(s), Public: true, Partition: uint16(i % 3)}.Document())
+		b.Put = append(b.Put, new(text.Analyzer).Post(text.Post{ID: id, Author: fmt.Sprint("author", i%2), Text: s, Tags: social.Tags(s), Public: true, Partition: uint16(i % 3)}))
 	}
 	if err := c.Apply(b); err != nil {
 		t.Fatal(err)
@@ -191,11 +191,11 @@ func TestPostsForFollowersAreFoundByThoseWhoFollowAndCountForNobody(t *testing.T
 	var open, closed text.Batch
 	id := func(i int) string { return social.NewID(1, time.UnixMilli(int64(i))) }
 	for i := range 70 { // more words than a prefix stands for
-		open.Put = append(open.Put, text.Post{ID: id(i), Author: "ada", Text: fmt.Sprint("zan", i, " is public"), Public: true}.Document())
+		open.Put = append(open.Put, new(text.Analyzer).Post(text.Post{ID: id(i), Author: "ada", Text: fmt.Sprint("zan", i, " is public"), Public: true}))
 	}
 	zanzibar := text.Post{ID: id(100), Author: "ada", Text: "secret plan is #Zanzibar", Tags: []string{"zanzibar"}}
-	closed.Put = append(closed.Put, zanzibar.Document())
-	closed.Put = append(closed.Put, text.Post{ID: id(101), Author: "bob", Text: "secret plan is Zanzibar"}.Document())
+	closed.Put = append(closed.Put, new(text.Analyzer).Post(zanzibar))
+	closed.Put = append(closed.Put, new(text.Analyzer).Post(text.Post{ID: id(101), Author: "bob", Text: "secret plan is Zanzibar"}))
 	for e, b := range map[*text.Memory][]text.Batch{public: {open}, all: {closed, open}} {
 		for _, b := range b {
 			if err := e.Apply(b); err != nil {
@@ -318,7 +318,7 @@ func TestPagesFollowOneAnotherWhateverIsIndexedBetween(t *testing.T) {
 		}
 		got = append(got, hits...)
 		other := text.Post{ID: social.NewID(2, time.Now()), Text: "grape", Public: true}
-		if err := c.Apply(text.Batch{Put: []text.Document{other.Document()}}); err != nil {
+		if err := c.Apply(text.Batch{Put: []text.Document{new(text.Analyzer).Post(other)}}); err != nil {
 			t.Fatal(err)
 		}
 	}
