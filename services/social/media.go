@@ -26,18 +26,6 @@ const (
 	MaxDescription = 1500
 )
 
-// PostPatch changes the fields of a post that are not nil.
-type PostPatch struct {
-	Text  *string
-	Media *[]string // the ids of all media that the post then has
-
-	ContentWarning *string
-	Sensitive      *bool
-	Language       *string // none when empty
-
-	Host string // as in NewPost
-}
-
 // mediaPath is where the API serves media.
 const mediaPath = "/v1/media/"
 

@@ -193,6 +193,18 @@ type PostViewer struct {
 	Muted      bool `json:"muted,omitempty" doc:"You have muted the thread of the post."`
 }
 
+// PostPatch changes the fields of a post that are not nil.
+type PostPatch struct {
+	Text  *string
+	Media *[]string // the ids of all media that the post then has
+
+	ContentWarning *string
+	Sensitive      *bool
+	Language       *string // none when empty
+
+	Host string // as in NewPost
+}
+
 // PostVersion is a former or the current text of a post.
 type PostVersion struct {
 	Text string    `json:"text"`
