@@ -249,15 +249,15 @@ func (f fakePreviews) Of(ctx context.Context, viewer social.Identity, id string)
 
 type fakePosts struct{ *world }
 
-func (f fakePosts) Create(ctx context.Context, who social.Identity, in social.NewPost) (social.Post, error) {
+func (f fakePosts) CreateWithDefaults(ctx context.Context, who social.Identity, in social.NewPost) (social.Post, error) {
 	f.new = in
 	return hello, f.write(ctx, who)
 }
 func (f fakePosts) Check(_ context.Context, _ social.Identity, in social.NewPost, _ time.Time) (social.NewPost, error) {
 	return in, nil
 }
-func (f fakePosts) Defaults(context.Context, social.Identity) (social.PostingDefaults, error) {
-	return social.PostingDefaults{}, nil
+func (f fakePosts) WithDefaults(_ context.Context, _ social.Identity, in social.NewPost) (social.NewPost, error) {
+	return in, nil
 }
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
 	return &hello, f.named(id).do(ctx, viewer, social.Cut{})

@@ -185,13 +185,21 @@ type Policy interface {
 // ones, which moderators are not to read.
 func (s *Service) vet(ctx context.Context, p social.Post, fresh bool) error {
 	author, err := s.self(ctx, social.Identity{User: p.Author})
+	if err != nil {
+		return err
+	}
+	return s.vetFor(ctx, author, p, fresh)
+}
+
+// vetFor is vet for a caller that has read the author's account.
+func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fresh bool) error {
 	switch {
 	case author.standing.Hidden():
 		return social.Errorf(social.Forbidden, "the account is %s", author.standing)
-	case err != nil || author.staff || s.policy == nil:
-		return err
+	case author.staff || s.policy == nil:
+		return nil
 	}
-	err = s.policy.Vet(ctx, p, fresh)
+	err := s.policy.Vet(ctx, p, fresh)
 	if errors.Is(err, social.ErrReview) && (!fresh || p.Visibility == social.Direct) {
 		return social.InvalidField("text", "contains words, links or mentions that need a moderator's approval; remove them, or create a new post that is not direct")
 	}

@@ -28,29 +28,6 @@ func validateTo(n social.NewPost) error {
 	return nil
 }
 
-// Defaults returns the defaults for new posts of who, from the cache that posting uses anyway.
-// It fails with store.ErrUnavailable if the account cannot be read.
-func (s *Service) Defaults(ctx context.Context, who social.Identity) (social.PostingDefaults, error) {
-	if who.Anonymous() {
-		return social.PostingDefaults{}, errAnonymous
-	}
-	all, err := s.accounts(ctx, who.User)
-	if err != nil {
-		return social.PostingDefaults{}, err
-	}
-	if all[0].defaults.Visibility != "" {
-		return all[0].defaults, nil
-	}
-	row, err := s.rows.Get(schema.Majority(ctx), schema.User(who.User)) // it may have just signed up
-	if errors.Is(err, store.ErrNotFound) {
-		return social.PostingDefaults{}, errNoDefault
-	}
-	if err != nil {
-		return social.PostingDefaults{}, fmt.Errorf("read user %s: %w", who.User, err)
-	}
-	return schema.PostingDefaults(row), nil
-}
-
 // inherit gives a post without a visibility the narrower of the default and its parent's, which is
 // zero if it is no reply. A reply that is not open then goes to the parent's author. If the parent
 // is direct, it goes to the participants, and a mention adds nobody.

@@ -17,15 +17,18 @@ import (
 // Create publishes a post by who. If n has a Key with which who has already made a post,
 // Create returns that post instead. It fails with social.ErrReview if a moderator must approve.
 func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error) {
-	return s.publish(ctx, who, n, false)
+	return s.publish(ctx, who, n, func(ctx context.Context, p social.Post) error { return s.vet(ctx, p, true) })
 }
 
 // Approve is Create for a post that a moderator has approved.
 func (s *Service) Approve(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error) {
-	return s.publish(ctx, who, n, true)
+	return s.publish(ctx, who, n, nil)
 }
 
-func (s *Service) publish(ctx context.Context, who social.Identity, n social.NewPost, approved bool) (social.Post, error) {
+// postCheck applies the moderation rules to a new post. It is nil for an approved one.
+type postCheck func(context.Context, social.Post) error
+
+func (s *Service) publish(ctx context.Context, who social.Identity, n social.NewPost, check postCheck) (social.Post, error) {
 	if err := admit(who, &n); err != nil {
 		return social.Post{}, err
 	}
@@ -37,15 +40,15 @@ func (s *Service) publish(ctx context.Context, who social.Identity, n social.New
 		}
 		return s.single(ctx, who, v.post)
 	}, func(remember schema.Remember) (social.Post, error) {
-		return s.create(ctx, who, n, approved, remember)
+		return s.create(ctx, who, n, check, remember)
 	})
 }
 
-func (s *Service) create(ctx context.Context, who social.Identity, n social.NewPost, approved bool, remember schema.Remember) (social.Post, error) {
+func (s *Service) create(ctx context.Context, who social.Identity, n social.NewPost, check postCheck, remember schema.Remember) (social.Post, error) {
 	asked := n
 	p, err := s.compose(ctx, who, &n)
-	if err == nil && !approved {
-		err = cmp.Or(validatePoll(n.Poll, p.CreatedAt), s.vet(ctx, p, true))
+	if err == nil && check != nil {
+		err = cmp.Or(validatePoll(n.Poll, p.CreatedAt), check(ctx, p))
 	}
 	if err != nil {
 		return social.Post{}, err

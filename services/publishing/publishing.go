@@ -14,15 +14,14 @@ import (
 	"grapevine/services/media"
 	"grapevine/services/platform/ratelimit"
 	"grapevine/services/social"
-	"grapevine/store"
 )
 
 // Service is safe for concurrent use. All fields but Limit are required.
 type Service struct {
 	Posts interface {
-		Create(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error)
+		CreateWithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.Post, error)
 		Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error)
-		Defaults(ctx context.Context, who social.Identity) (social.PostingDefaults, error)
+		WithDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error)
 		Repost(ctx context.Context, who social.Identity, id string) error
 		Views(ctx context.Context, viewer social.Identity, ids []string) ([]*social.Post, error)
 		Delete(ctx context.Context, who social.Identity, id string) error
@@ -61,7 +60,13 @@ func (s *Service) Post(ctx context.Context, who social.Identity, n social.NewPos
 	if err := s.admit(ctx, who); err != nil {
 		return nil, nil, err
 	}
-	n, err := s.withDefaults(ctx, who, n)
+	if at == nil {
+		post, err := s.Posts.CreateWithDefaults(ctx, who, n)
+		if !errors.Is(err, social.ErrReview) {
+			return &post, nil, err
+		}
+	}
+	n, err := s.Posts.WithDefaults(ctx, who, n)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -69,30 +74,8 @@ func (s *Service) Post(ctx context.Context, who social.Identity, n social.NewPos
 		job, err := s.Scheduler.Schedule(ctx, who, n, *at)
 		return nil, &job, err
 	}
-	post, err := s.Posts.Create(ctx, who, n)
-	if errors.Is(err, social.ErrReview) {
-		job, err := s.hold(ctx, who, n)
-		return nil, &job, err
-	}
-	return &post, nil, err
-}
-
-// withDefaults fills in what a post leaves to its author's defaults. While they cannot be read, the post
-// goes without language and sensitivity, but its visibility is never guessed.
-func (s *Service) withDefaults(ctx context.Context, who social.Identity, n social.NewPost) (social.NewPost, error) {
-	defaults, err := s.Posts.Defaults(ctx, who)
-	if errors.Is(err, store.ErrUnavailable) {
-		n.DefaultUnknown = true
-		return n, nil
-	}
-	if n.Visibility == "" {
-		n.Default = defaults.Visibility
-	}
-	if n.Language == "" && !n.NoLanguage {
-		n.Language = defaults.Language
-	}
-	n.Sensitive = n.Sensitive || defaults.Sensitive && !n.NotSensitive
-	return n, err
+	job, err := s.hold(ctx, who, n)
+	return nil, &job, err
 }
 
 // hold keeps a post for the moderators, with the audience that it has now.

@@ -137,6 +137,20 @@ func TestAPostGetsTheDefaultsThatItOmits(t *testing.T) {
 	w.refuses("ann", social.NewPost{Text: "meant for bob alone?", To: []string{"@bob"}}, "set visibility")
 }
 
+// On a node that cannot cache the account, each read is a round trip.
+func TestPostingReadsTheAuthorsAccountOnce(t *testing.T) {
+	w, reads := newWorld(t, ""), 0
+	w.rows.Fail(func(keys []store.Key, write bool) error {
+		if !write && slices.Contains(keys, schema.User(w.who["ann"].User)) {
+			reads++
+		}
+		return nil
+	})
+	if w.post("ann", social.NewPost{Text: "hello"}); reads != 1 {
+		t.Errorf("the account was read %d times", reads)
+	}
+}
+
 func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
 	w := newWorld(t, "")
 	reply := func(parent social.Visibility, n social.NewPost) social.Post {

@@ -110,7 +110,7 @@ type NewPost struct {
 	NotSensitive bool `json:"-"`
 	NoLanguage   bool `json:"-"`
 	// Default is the account's default visibility; empty means Public. DefaultUnknown says that it
-	// could not be read. services/publishing sets both.
+	// could not be read. services/posts sets both.
 	Default        Visibility `json:"-"`
 	DefaultUnknown bool       `json:"-"`
 	// Host is the host at which the author reached the cluster, so that @name@host is a mention.
