@@ -50,3 +50,8 @@ func saturatingAdd(a, b int64) int64 {
 	}
 	return a + b
 }
+
+// EndingOnly is the former name of RemovingOnly.
+//
+// Deprecated: Use RemovingOnly.
+func (r Row) EndingOnly(births []Dot) Row { return r.RemovingOnly(births) }

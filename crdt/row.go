@@ -133,8 +133,8 @@ func (r Row) Put(d causal.Dot, t hlc.Timestamp, value []byte) Row {
 // Remove returns the change that ends all births of r, or the zero Row if there are none.
 func (r Row) Remove() Row { return Row{Removed: r.births()} }
 
-// EndingOnly returns the change r with Removed restricted to the given births.
-func (r Row) EndingOnly(births []causal.Dot) Row {
+// RemovingOnly returns the change r with Removed restricted to the given births.
+func (r Row) RemovingOnly(births []causal.Dot) Row {
 	r.Removed = slices.DeleteFunc(slices.Clone(r.Removed), func(d causal.Dot) bool { return !slices.Contains(births, d) })
 	return r
 }

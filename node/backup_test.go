@@ -76,7 +76,7 @@ func names(users []social.User) []string {
 
 // look reads a society from a node.
 func look(ctx context.Context, api *client.Client, people []person, deleted []string) (society, error) {
-	all := social.Cut{Limit: 100}
+	all := social.PageRequest{Limit: 100}
 	s := society{Following: map[string][]string{}, Followers: map[string][]string{}, Posts: map[string][]social.Post{}, Homes: map[string][]string{}}
 	var failed error
 	note := func(err error) {
@@ -243,7 +243,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 			wanted := want
 			var page client.UsersPage
 			await(t, "every partition answers with its users", func() (all bool) {
-				page, _ = fresh.at(t, 0).With(client.WithToken("")).Users(t.Context(), social.Cut{Limit: 100})
+				page, _ = fresh.at(t, 0).With(client.WithToken("")).Users(t.Context(), social.PageRequest{Limit: 100})
 				return len(page.Items) == len(want.Users)+1
 			})
 			wanted.Users = page.Items // with the writer

@@ -139,7 +139,7 @@ func followersRead(t *testing.T, l *life) {
 	done(t, l.as(l.eve).Follow(t.Context(), l.eve.id, "@ada"))
 	l.post = must[social.Post](t)(l.as(l.ada).Post(t.Context(), client.NewPost{Text: "the first #day"})).ID
 	l.everywhere(t, l.bob, "bob's home has it", func(c *client.Client) bool {
-		page, err := c.Home(t.Context(), social.Cut{})
+		page, err := c.Home(t.Context(), social.PageRequest{})
 		return err == nil && slices.Equal(texts(page.Items), []string{"the first #day"})
 	})
 }
@@ -157,7 +157,7 @@ func actsAreTold(t *testing.T, l *life) {
 	must[social.Post](t)(l.as(l.bob).Post(t.Context(), client.NewPost{Text: "thanks, @ada"}))
 	want := []string{"mention of 1", "reply of 1", "like of 2", "follow of 2"}
 	l.everywhere(t, l.ada, "ada is told", func(c *client.Client) bool {
-		page, err := c.Notifications(t.Context(), social.Cut{})
+		page, err := c.Notifications(t.Context(), social.PageRequest{})
 		return err == nil && page.Unread == 6 && slices.Equal(kinds(page), want)
 	})
 }
@@ -209,9 +209,9 @@ func aStreamGoesOn(t *testing.T, l *life) {
 
 func wordsAreFound(t *testing.T, l *life) {
 	l.everywhere(t, l.eve, "the post, the tag and the name are found", func(c *client.Client) bool {
-		posts, err1 := c.SearchPosts(t.Context(), social.Search{Query: "first"}, social.Cut{})
-		tags, err2 := c.SearchTags(t.Context(), social.Search{Query: "da"}, social.Cut{})
-		users, err3 := c.SearchUsers(t.Context(), social.Search{Query: "ad"}, social.Cut{})
+		posts, err1 := c.SearchPosts(t.Context(), social.Search{Query: "first"}, social.PageRequest{})
+		tags, err2 := c.SearchTags(t.Context(), social.Search{Query: "da"}, social.PageRequest{})
+		users, err3 := c.SearchUsers(t.Context(), social.Search{Query: "ad"}, social.PageRequest{})
 		trends, err4 := c.TrendingTags(t.Context(), 0)
 		return errors.Join(err1, err2, err3, err4) == nil &&
 			len(posts.Items) == 1 && posts.Items[0].Post.ID == l.post && len(tags.Items) == 1 && tags.Items[0].Tag == "day" &&
@@ -223,15 +223,15 @@ func listsAreRead(t *testing.T, l *life) {
 	list := must[social.List](t)(l.as(l.eve).CreateList(t.Context(), client.NewList{Title: "friends"}))
 	done(t, l.as(l.eve).AddToList(t.Context(), list.ID, "@bob"))
 	l.everywhere(t, l.eve, "the list has bob's posts alone", func(c *client.Client) bool {
-		page, err := c.ListTimeline(t.Context(), list.ID, social.Cut{})
+		page, err := c.ListTimeline(t.Context(), list.ID, social.PageRequest{})
 		return err == nil && slices.Equal(texts(page.Items), []string{"thanks, @ada"})
 	})
-	_, err := l.as(l.bob).ListTimeline(t.Context(), list.ID, social.Cut{})
+	_, err := l.as(l.bob).ListTimeline(t.Context(), list.ID, social.PageRequest{})
 	wantStatus(t, "another's list", err, http.StatusNotFound)
 }
 
 func readingIsShared(t *testing.T, l *life) {
-	page := must[client.NotificationPage](t)(l.as(l.ada).Notifications(t.Context(), social.Cut{Limit: 1}))
+	page := must[client.NotificationPage](t)(l.as(l.ada).Notifications(t.Context(), social.PageRequest{Limit: 1}))
 	done(t, l.as(l.ada).ReadNotifications(t.Context(), page.Items[0].ID))
 	l.everywhere(t, l.ada, "nothing is unread", func(c *client.Client) bool {
 		n, err := c.UnreadNotifications(t.Context())
@@ -243,7 +243,7 @@ func channelsAreHeard(t *testing.T, l *life) {
 	must[social.ChannelMessage](t)(l.as(l.bob).Publish(t.Context(), client.NewMessage{Channel: "news", Message: "extra"}))
 	for _, a := range []*app{l.ada, l.eve} {
 		l.everywhere(t, a, "the message is in the channel", func(c *client.Client) bool {
-			page, err := c.Channel(t.Context(), "news", social.Cut{})
+			page, err := c.Channel(t.Context(), "news", social.PageRequest{})
 			return err == nil && len(page.Items) == 1 && page.Items[0].Message == "extra"
 		})
 	}
@@ -253,13 +253,13 @@ func blocksHide(t *testing.T, l *life) {
 	done(t, l.as(l.ada).BlockUser(t.Context(), l.ada.id, "@eve"))
 	l.everywhere(t, l.eve, "eve sees nothing of ada", func(c *client.Client) bool {
 		_, err := c.GetPost(t.Context(), l.post)
-		home, err2 := c.Home(t.Context(), social.Cut{})
-		found, err3 := c.SearchPosts(t.Context(), social.Search{Query: "first"}, social.Cut{})
+		home, err2 := c.Home(t.Context(), social.PageRequest{})
+		found, err3 := c.SearchPosts(t.Context(), social.Search{Query: "first"}, social.PageRequest{})
 		return client.StatusOf(err) == http.StatusNotFound && errors.Join(err2, err3) == nil &&
 			len(found.Items) == 0 && slices.Equal(texts(home.Items), []string{"hear, hear"})
 	})
 	l.everywhere(t, l.ada, "ada is told of bob alone", func(c *client.Client) bool {
-		page, err := c.Notifications(t.Context(), social.Cut{})
+		page, err := c.Notifications(t.Context(), social.PageRequest{})
 		return err == nil && slices.Equal(kinds(page), []string{"mention of 1", "like of 1", "follow of 1"})
 	})
 }
@@ -268,14 +268,14 @@ func leavingIsWhole(t *testing.T, l *life) {
 	done(t, l.as(l.ada).DeleteUser(t.Context(), l.ada.id))
 	l.everywhere(t, l.bob, "nothing of ada is left", func(c *client.Client) bool {
 		_, err := c.GetPost(t.Context(), l.post)
-		home, err1 := c.Home(t.Context(), social.Cut{})
-		following, err2 := c.Following(t.Context(), l.bob.id, social.Cut{})
-		found, err3 := c.SearchPosts(t.Context(), social.Search{Query: "first"}, social.Cut{})
-		users, err4 := c.SearchUsers(t.Context(), social.Search{Query: "ad"}, social.Cut{})
+		home, err1 := c.Home(t.Context(), social.PageRequest{})
+		following, err2 := c.Following(t.Context(), l.bob.id, social.PageRequest{})
+		found, err3 := c.SearchPosts(t.Context(), social.Search{Query: "first"}, social.PageRequest{})
+		users, err4 := c.SearchUsers(t.Context(), social.Search{Query: "ad"}, social.PageRequest{})
 		return client.StatusOf(err) == http.StatusNotFound && errors.Join(err1, err2, err3, err4) == nil &&
 			slices.Equal(texts(home.Items), []string{"thanks, @ada"}) &&
 			len(following.Items)+len(found.Items)+len(users.Items) == 0
 	})
-	_, err := l.as(l.ada).Home(t.Context(), social.Cut{})
+	_, err := l.as(l.ada).Home(t.Context(), social.PageRequest{})
 	wantStatus(t, "the token of one who left", err, http.StatusUnauthorized)
 }

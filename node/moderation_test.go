@@ -49,8 +49,8 @@ func TestAReportedPostIsRemovedWhileANodeIsDead(t *testing.T) {
 		w.done(w.as("ada", 0).EditPost(ctx, post, "harmless"))
 		queue := w.waiting(1)
 		w.same("2 ada spam buy grapes", len(queue), queue[1].Username, queue[1].Reason, queue[1].Text)
-		first := sure(w.as("mia", 0).Reports(ctx, social.ReportOpen, social.Cut{Limit: 1}))
-		w.same(r.ID, sure(w.as("mia", 1).Reports(ctx, social.ReportOpen, social.Cut{Limit: 1, Cursor: first.Next})).Items[0].ID)
+		first := sure(w.as("mia", 0).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1}))
+		w.same(r.ID, sure(w.as("mia", 1).Reports(ctx, social.ReportOpen, social.PageRequest{Limit: 1, Cursor: first.Next})).Items[0].ID)
 
 		a := w.moderate(1, social.NewAction{Action: social.ActRemove, Report: r.ID})
 		w.refused(404, "")(w.as(visitor, 0).GetPost(ctx, post))

@@ -106,7 +106,7 @@ func (p *progress) run(ctx context.Context) {
 func (p *progress) send(ctx context.Context, done []store.Seen) {
 	r, concerned := p.ring(), map[p2p.NodeID][]store.Seen{}
 	for _, s := range done {
-		for _, nodes := range [][]p2p.NodeID{r.Owners(s.Partition), r.Coming(s.Partition)} {
+		for _, nodes := range [][]p2p.NodeID{r.Owners(s.Partition), r.FutureOwners(s.Partition)} {
 			for _, node := range nodes {
 				concerned[node] = append(concerned[node], s)
 			}

@@ -95,7 +95,7 @@ func (r *newsroom) announce() (done []store.Seen, heard map[p2p.NodeID][]store.S
 // storedBy returns the writes to partitions that a node stores.
 func (r *newsroom) storedBy(node p2p.NodeID, done []store.Seen) []store.Seen {
 	return slices.DeleteFunc(slices.Clone(done), func(s store.Seen) bool {
-		return !slices.Contains(slices.Concat(r.ring.Owners(s.Partition), r.ring.Coming(s.Partition)), node)
+		return !slices.Contains(slices.Concat(r.ring.Owners(s.Partition), r.ring.FutureOwners(s.Partition)), node)
 	})
 }
 

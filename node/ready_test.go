@@ -151,7 +151,7 @@ func TestSearchWorksWhenTheReadyLineIsPrinted(t *testing.T) {
 	t.Parallel()
 	api := client.New(machine(t, config.Default(t.TempDir())).URL)
 	defer api.Close()
-	found, err := api.SearchPosts(t.Context(), social.Search{Query: "tea"}, client.Cut{})
+	found, err := api.SearchPosts(t.Context(), social.Search{Query: "tea"}, client.PageRequest{})
 	if err != nil || found.Shards.Answered != found.Shards.Asked {
 		t.Errorf("search: %+v, %v", found.Shards, err)
 	}

@@ -125,7 +125,7 @@ func (s *simulation) replicate(file string, node int, d time.Duration) {
 	}
 	defer m.Close()
 	api := client.New("http://node", client.WithHTTPClient(&http.Client{Transport: direct{s.nodes[node].Handler()}}), client.WithToken(config.Secret{1}.OperatorToken()))
-	err = m.Follow(context.Background(), func(ctx context.Context, f client.Following, take func(client.Change) error) error {
+	err = m.Follow(context.Background(), func(ctx context.Context, f client.FeedOptions, take func(client.Change) error) error {
 		if d > 0 {
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, d)

@@ -58,11 +58,13 @@ func (a *app) lists(t *testing.T, node config.Ready, author string) map[string][
 	found := map[string][]string{}
 	for where, list := range map[string]func(c *client.Client) (social.Page[social.Post], error){
 		"author": func(c *client.Client) (social.Page[social.Post], error) {
-			return c.UserPosts(t.Context(), author, social.Cut{})
+			return c.UserPosts(t.Context(), author, social.PageRequest{})
 		},
-		"home": func(c *client.Client) (social.Page[social.Post], error) { return c.Home(t.Context(), social.Cut{}) },
+		"home": func(c *client.Client) (social.Page[social.Post], error) {
+			return c.Home(t.Context(), social.PageRequest{})
+		},
 		"public": func(c *client.Client) (social.Page[social.Post], error) {
-			p, err := c.Public(t.Context(), social.Cut{})
+			p, err := c.Public(t.Context(), social.PageRequest{})
 			return p.Page, err
 		},
 	} {
@@ -80,7 +82,7 @@ func (a *app) lists(t *testing.T, node config.Ready, author string) map[string][
 // messages returns how many conversations the app finds on a node.
 func (a *app) messages(t *testing.T, node config.Ready) int {
 	t.Helper()
-	page, err := a.at(node).Conversations(t.Context(), social.Cut{})
+	page, err := a.at(node).Conversations(t.Context(), social.PageRequest{})
 	if err != nil {
 		t.Error(err)
 	}
@@ -163,7 +165,7 @@ func postsReachWhomTheyAreFor(t *testing.T, nodes []config.Ready, ada, bob, eve 
 		t.Fatal(err)
 	}
 	soon(t, "ada hears of her follower", func() bool {
-		p, err := ada.at(nodes[0]).Followers(t.Context(), ada.id, social.Cut{})
+		p, err := ada.at(nodes[0]).Followers(t.Context(), ada.id, social.PageRequest{})
 		return err == nil && len(p.Items) == 1 && p.Items[0].ID == bob.id
 	})
 	ids := []string{
@@ -229,9 +231,9 @@ func aSessionEndsEverywhere(t *testing.T, nodes []config.Ready) {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
-		_, err := dan.at(n).Home(t.Context(), social.Cut{})
+		_, err := dan.at(n).Home(t.Context(), social.PageRequest{})
 		wantStatus(t, "a logged-out token", err, http.StatusUnauthorized)
-		if _, err := dan.at(n).With(client.WithToken(other.Token)).Home(t.Context(), social.Cut{}); err != nil {
+		if _, err := dan.at(n).With(client.WithToken(other.Token)).Home(t.Context(), social.PageRequest{}); err != nil {
 			t.Errorf("the other session: %v", err)
 		}
 	}
@@ -262,16 +264,16 @@ func anAccountGoesWithAllItHad(t *testing.T, a, b config.Ready, ada, bob *app) {
 	if err := ada.at(a).DeleteUser(t.Context(), "@ada"); err != nil {
 		t.Fatal(err)
 	}
-	_, err := ada.at(b).Home(t.Context(), social.Cut{})
+	_, err := ada.at(b).Home(t.Context(), social.PageRequest{})
 	wantStatus(t, "the token of a deleted account", err, http.StatusUnauthorized)
 	for _, n := range []config.Ready{a, b} {
 		soon(t, "her posts are in no list", func() bool {
-			home, err := bob.at(n).Home(t.Context(), social.Cut{})
-			public, err2 := bob.at(n).Public(t.Context(), social.Cut{})
+			home, err := bob.at(n).Home(t.Context(), social.PageRequest{})
+			public, err2 := bob.at(n).Public(t.Context(), social.PageRequest{})
 			return err == nil && err2 == nil && len(home.Items)+len(public.Items) == 0
 		})
 		soon(t, "nobody follows her", func() bool {
-			p, err := bob.at(n).Following(t.Context(), "@bob", social.Cut{})
+			p, err := bob.at(n).Following(t.Context(), "@bob", social.PageRequest{})
 			return err == nil && len(p.Items) == 0
 		})
 	}

@@ -24,7 +24,7 @@ type town struct {
 
 const townPassword = "a long password"
 
-var firstPage = social.Cut{}
+var firstPage = social.PageRequest{}
 
 func inTown(t *testing.T, nodes int, test func(*town)) {
 	layout{nodes: nodes, copies: 3}.inTown(t, test)

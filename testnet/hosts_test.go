@@ -179,7 +179,7 @@ func aProxyTurnsToTheOthers(h hosts) error {
 		if _, err := web.Post(context.Background(), client.NewPost{Text: fmt.Sprint(n)}); err != nil {
 			return fmt.Errorf("post %d: %w", n, err)
 		}
-		if home, err := web.Home(context.Background(), client.Cut{Limit: 1}); err != nil || home.Items[0].Text != fmt.Sprint(n) {
+		if home, err := web.Home(context.Background(), client.PageRequest{Limit: 1}); err != nil || home.Items[0].Text != fmt.Sprint(n) {
 			return fmt.Errorf("after post %d, home has %v, %w", n, home.Items, err)
 		}
 	}
@@ -214,7 +214,7 @@ func (h hosts) startProxy() (web *client.Client, end func(), err error) {
 	transport.DisableKeepAlives, transport.TLSClientConfig.ServerName = true, "example.com"
 	web = client.New("https://"+h.Host(4), client.WithHTTPClient(&http.Client{Transport: transport}))
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
-		if _, err = web.Public(context.Background(), client.Cut{}); err == nil {
+		if _, err = web.Public(context.Background(), client.PageRequest{}); err == nil {
 			break
 		}
 	}

@@ -194,7 +194,7 @@ func (b *bench) some() (what string, request func(context.Context, *client.Clien
 		}
 	default:
 		return "home timeline", func(ctx context.Context, c *client.Client) error {
-			_, err := c.Home(ctx, social.Cut{})
+			_, err := c.Home(ctx, social.PageRequest{})
 			return err
 		}
 	}

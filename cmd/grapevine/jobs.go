@@ -73,7 +73,7 @@ func (v *listJobsVerb) Run(c *console) error {
 		return err
 	}
 	all := []social.Job{}
-	for cut := (social.Cut{}); len(all) < v.Limit; {
+	for cut := (social.PageRequest{}); len(all) < v.Limit; {
 		cut.Limit = min(v.Limit-len(all), social.MaxPage)
 		page, err := c.client.Jobs(c.ctx, v.Queue, v.State, cut)
 		if err != nil {

@@ -49,7 +49,7 @@ func (v *logInsVerb) Run(c *console) error {
 		return err
 	}
 	all := []social.LogIn{}
-	for cut := (social.Cut{Limit: 100}); ; {
+	for cut := (social.PageRequest{Limit: 100}); ; {
 		page, err := c.client.LogIns(c.ctx, cut)
 		if err != nil {
 			return askedOf(c, err)

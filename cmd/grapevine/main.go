@@ -228,7 +228,7 @@ func (c *console) asked(err error) error {
 		switch {
 		case strings.Contains(p.Error(), encrypted):
 			do = "use https:// instead of http:// in the node's URL"
-		case p.Kind() == client.KindApart:
+		case p.Kind() == client.KindAdminOnly:
 			do = "pass that address with --node URL, or pass the cluster secret with --secret-file FILE to find it automatically. If it is a loopback address, " +
 				"run this command on the node's machine"
 		case p.RetryAfter > 0:

@@ -149,7 +149,7 @@ func (f *front) start(t *testing.T, example int, certificate string) {
 	f.url = "https://" + encrypted
 	c := f.client()
 	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		_, err := c.Public(t.Context(), client.Cut{})
+		_, err := c.Public(t.Context(), client.PageRequest{})
 		if err == nil {
 			return
 		}
@@ -251,7 +251,7 @@ func peopleSignUpPostAndRead(ctx context.Context, f front) error {
 	if err != nil {
 		return err
 	}
-	home, err := c.Home(ctx, client.Cut{})
+	home, err := c.Home(ctx, client.PageRequest{})
 	if err != nil || len(home.Items) != 1 || home.Items[0].ID != post.ID {
 		return fmt.Errorf("home has %v, %w", home.Items, err)
 	}
@@ -453,7 +453,7 @@ func noRequestFailsWhileNodesGo(t *testing.T, program string, fronts []front) {
 			busy.Go(func() {
 				for ctx.Err() == nil {
 					_, wrote := c.Post(t.Context(), client.NewPost{Text: "steady"})
-					_, read := c.Home(t.Context(), client.Cut{})
+					_, read := c.Home(t.Context(), client.PageRequest{})
 					if wrote != nil || read != nil {
 						t.Errorf("%s, after %d requests: %v, %v", f.name, counts[i].Load(), wrote, read)
 						return

@@ -20,9 +20,9 @@ type reportVerbs struct {
 }
 
 // newest returns the first items of a list, and says so if partitions did not answer.
-func newest[T any](c *console, limit int, list func(context.Context, social.Cut) (client.Gathered[T], error)) ([]T, error) {
+func newest[T any](c *console, limit int, list func(context.Context, social.PageRequest) (client.Gathered[T], error)) ([]T, error) {
 	all := []T{}
-	for cut := (social.Cut{}); len(all) < limit; {
+	for cut := (social.PageRequest{}); len(all) < limit; {
 		cut.Limit = min(limit-len(all), social.MaxPage)
 		page, err := list(c.ctx, cut)
 		if err != nil {
@@ -64,7 +64,7 @@ func (reportsVerb) Help() string {
 
 func (v *reportsVerb) Run(c *console) error {
 	return v.do(c, func(as *client.Client) error {
-		all, err := newest(c, v.Limit, func(ctx context.Context, cut social.Cut) (client.Gathered[social.Report], error) {
+		all, err := newest(c, v.Limit, func(ctx context.Context, cut social.PageRequest) (client.Gathered[social.Report], error) {
 			return as.Reports(ctx, v.State, cut)
 		})
 		if err != nil {

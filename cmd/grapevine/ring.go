@@ -83,7 +83,7 @@ func (v *planVerb) Run(c *console) error {
 	if c, _, err = v.within(c); err != nil {
 		return err
 	}
-	p, err := c.client.Plan(c.ctx, client.Changes{Add: v.Add, Remove: v.Remove, Weight: weight, Zone: zone})
+	p, err := c.client.Plan(c.ctx, client.RingChanges{Add: v.Add, Remove: v.Remove, Weight: weight, Zone: zone})
 	if err != nil {
 		return c.asked(err)
 	}

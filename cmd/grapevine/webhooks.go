@@ -23,7 +23,7 @@ func (v *webhookListVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	page, err := asked.Webhooks(c.ctx, social.Cut{Limit: social.MaxWebhooks})
+	page, err := asked.Webhooks(c.ctx, social.PageRequest{Limit: social.MaxWebhooks})
 	if err != nil {
 		return c.asked(err)
 	}

@@ -21,9 +21,9 @@ const (
 	HeaderAdmin       = "Grapevine-Admin"   // tells operators the URL of the node's --admin
 )
 
-// KindApart is the Kind of the problem that a node returns for a path of operators if it
+// KindAdminOnly is the Kind of the problem that a node returns for a path of operators if it
 // serves that only at its --admin.
-const KindApart = "served-apart"
+const KindAdminOnly = "served-apart"
 
 // IsForOperators reports whether a path shows or changes the cluster. A node with --admin
 // serves it only there.

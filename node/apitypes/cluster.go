@@ -91,9 +91,9 @@ type Departure struct {
 	State string `json:"state" doc:"Its state in the ring now: leaving or gone."`
 }
 
-// Changes are the assumed changes of a plan. Joins and leaves under way are assumed to
+// RingChanges are the assumed changes of a plan. Joins and leaves under way are assumed to
 // complete in any case.
-type Changes struct {
+type RingChanges struct {
 	Add    []string // WEIGHT or WEIGHT:ZONE of each node to come
 	Remove []string // ids or short ids of nodes to go
 	Weight []string // NODE:WEIGHT

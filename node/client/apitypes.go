@@ -26,18 +26,18 @@ type (
 	Factor         = apitypes.Factor
 	RecoveryCodes  = apitypes.RecoveryCodes
 
-	Member     = apitypes.Member
-	Ring       = apitypes.Ring
-	RingMember = apitypes.RingMember
-	Partition  = apitypes.Partition
-	Locate     = apitypes.Locate
-	Owner      = apitypes.Owner
-	Faults     = apitypes.Faults
-	Departure  = apitypes.Departure
-	Changes    = apitypes.Changes
-	Plan       = apitypes.Plan
-	PlanNode   = apitypes.PlanNode
-	Restored   = apitypes.Restored
+	Member      = apitypes.Member
+	Ring        = apitypes.Ring
+	RingMember  = apitypes.RingMember
+	Partition   = apitypes.Partition
+	Locate      = apitypes.Locate
+	Owner       = apitypes.Owner
+	Faults      = apitypes.Faults
+	Departure   = apitypes.Departure
+	RingChanges = apitypes.RingChanges
+	Plan        = apitypes.Plan
+	PlanNode    = apitypes.PlanNode
+	Restored    = apitypes.Restored
 
 	NewFriend  = apitypes.NewFriend
 	Befriended = apitypes.Befriended
@@ -139,7 +139,7 @@ const (
 	HeaderIdempotency = apitypes.HeaderIdempotency
 	HeaderRequestID   = apitypes.HeaderRequestID
 	HeaderAdmin       = apitypes.HeaderAdmin
-	KindApart         = apitypes.KindApart
+	KindAdminOnly     = apitypes.KindAdminOnly
 
 	RestoreResults = apitypes.RestoreResults
 	RestoreCauses  = apitypes.RestoreCauses

@@ -14,8 +14,8 @@ import (
 // Beginning is the cursor before everything that there is.
 const Beginning = "beginning"
 
-// Following says what a reader of the change feed wants.
-type Following struct {
+// FeedOptions says what a reader of the change feed wants.
+type FeedOptions struct {
 	After  string   // the last cursor, Beginning, or "" for from now on
 	Types  []string // of the objects; none means all
 	Direct bool     // direct posts, too
@@ -33,7 +33,7 @@ func (c *Client) Acknowledge(ctx context.Context, group, cursor string) error {
 // ends the feed, which returns io.EOF. A Cursor is "" if it is that of the line before. The
 // object of a line is valid only during the call. Changes needs the operator token. Only ctx
 // bounds the duration.
-func (c *Client) Changes(ctx context.Context, f Following, take func(Change) error) error {
+func (c *Client) Changes(ctx context.Context, f FeedOptions, take func(Change) error) error {
 	query := url.Values{"brief": {"true"}}
 	for name, value := range map[string]string{"after": f.After, "types": strings.Join(f.Types, ","), "group": f.Group} {
 		if value != "" {

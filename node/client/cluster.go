@@ -9,7 +9,7 @@ import (
 
 // Members returns the nodes that the node has seen and not forgotten.
 func (c *Client) Members(ctx context.Context) ([]Member, error) {
-	page, err := list[Member](ctx, c, "/v1/cluster/members", social.Cut{})
+	page, err := list[Member](ctx, c, "/v1/cluster/members", social.PageRequest{})
 	return page.Items, err
 }
 
@@ -25,7 +25,7 @@ func (c *Client) Partitions(ctx context.Context, digest bool) ([]Partition, erro
 	if digest {
 		path += "?digest=true"
 	}
-	page, err := list[Partition](ctx, c, path, social.Cut{})
+	page, err := list[Partition](ctx, c, path, social.PageRequest{})
 	return page.Items, err
 }
 
@@ -63,7 +63,7 @@ func (c *Client) Repair(ctx context.Context) error {
 }
 
 // Plan returns the data that changes to the ring would move. It changes nothing.
-func (c *Client) Plan(ctx context.Context, ch Changes) (out Plan, err error) {
+func (c *Client) Plan(ctx context.Context, ch RingChanges) (out Plan, err error) {
 	q := url.Values{"add": ch.Add, "remove": ch.Remove, "weight": ch.Weight, "zone": ch.Zone}
 	return out, c.call(ctx, "GET", "/v1/cluster/plan?"+q.Encode(), nil, &out)
 }

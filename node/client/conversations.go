@@ -9,12 +9,12 @@ import (
 
 // Conversations lists the conversations of the client's account, those with the newest
 // posts first.
-func (c *Client) Conversations(ctx context.Context, cut social.Cut) (ConversationPage, error) {
+func (c *Client) Conversations(ctx context.Context, cut social.PageRequest) (ConversationPage, error) {
 	return list[social.Conversation[*social.Post]](ctx, c, "/v1/conversations", cut)
 }
 
 // ConversationPosts lists the posts of a conversation, newest first.
-func (c *Client) ConversationPosts(ctx context.Context, id string, cut social.Cut) (social.Page[social.Post], error) {
+func (c *Client) ConversationPosts(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.Post], error) {
 	return list[social.Post](ctx, c, conversationPath(id)+"/posts", cut)
 }
 

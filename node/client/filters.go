@@ -9,7 +9,7 @@ import (
 
 // ContentFilters lists the filters of the client's account, all on one page.
 func (c *Client) ContentFilters(ctx context.Context) (social.Page[social.ContentFilter], error) {
-	return list[social.ContentFilter](ctx, c, "/v1/filters", social.Cut{})
+	return list[social.ContentFilter](ctx, c, "/v1/filters", social.PageRequest{})
 }
 
 // CreateContentFilter creates a filter that hides or covers posts for the client's account.

@@ -18,27 +18,27 @@ func (c *Client) Unfollow(ctx context.Context, ref, other string) error {
 }
 
 // Following lists whom an account follows.
-func (c *Client) Following(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/following", cut)
 }
 
 // Followers lists who follows an account.
-func (c *Client) Followers(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/followers", cut)
 }
 
 // Friends lists an account's friends: those who agreed to be, and mutual follows.
-func (c *Client) Friends(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/friends", cut)
 }
 
 // Mutuals lists who follows both of two accounts.
-func (c *Client) Mutuals(ctx context.Context, ref, other string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, toward(ref, "mutuals", other), cut)
 }
 
 // Suggestions lists accounts that an account might want to follow.
-func (c *Client) Suggestions(ctx context.Context, ref string, cut social.Cut) (social.Page[social.Suggestion], error) {
+func (c *Client) Suggestions(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
 	return list[social.Suggestion](ctx, c, userPath(ref)+"/suggestions", cut)
 }
 
@@ -71,7 +71,7 @@ func (c *Client) Unfriend(ctx context.Context, ref, other string) error {
 }
 
 // FriendRequests lists the open friend requests of the client's own account.
-func (c *Client) FriendRequests(ctx context.Context, ref string, d social.RequestDirection, cut social.Cut) (out social.Page[social.User], err error) {
+func (c *Client) FriendRequests(ctx context.Context, ref string, d social.RequestDirection, cut social.PageRequest) (out social.Page[social.User], err error) {
 	q := cutValues(cut)
 	q.Set("direction", string(d))
 	return out, c.call(ctx, "GET", userPath(ref)+"/friend-requests?"+q.Encode(), nil, &out)
@@ -88,7 +88,7 @@ func (c *Client) UnblockUser(ctx context.Context, ref, other string) error {
 }
 
 // Blocks lists whom the client's own account blocks.
-func (c *Client) Blocks(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Blocks(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/blocks", cut)
 }
 
@@ -103,7 +103,7 @@ func (c *Client) UnmuteUser(ctx context.Context, ref, other string) error {
 }
 
 // Mutes lists whom the client's own account mutes.
-func (c *Client) Mutes(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Mutes(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(ref)+"/mutes", cut)
 }
 
@@ -113,7 +113,7 @@ func toward(ref, how, other string) string {
 }
 
 // FollowRequests lists who asks to follow the client's account.
-func (c *Client) FollowRequests(ctx context.Context, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) FollowRequests(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, userPath(Me)+"/follow-requests", cut)
 }
 

@@ -86,7 +86,7 @@ func (c *Client) History(ctx context.Context, span string, after time.Time) (out
 // Events makes the node ask all nodes what they have seen happen, the latest first. It
 // needs the operator token.
 func (c *Client) Events(ctx context.Context) ([]Event, error) {
-	page, err := list[Event](ctx, c, "/v1/cluster/events", social.Cut{})
+	page, err := list[Event](ctx, c, "/v1/cluster/events", social.PageRequest{})
 	return page.Items, err
 }
 

@@ -13,7 +13,7 @@ func (c *Client) CreateList(ctx context.Context, in NewList) (out social.List, e
 }
 
 // Lists lists the lists of the client's own account.
-func (c *Client) Lists(ctx context.Context, cut social.Cut) (social.Page[social.List], error) {
+func (c *Client) Lists(ctx context.Context, cut social.PageRequest) (social.Page[social.List], error) {
 	return list[social.List](ctx, c, "/v1/lists", cut)
 }
 
@@ -33,7 +33,7 @@ func (c *Client) DeleteList(ctx context.Context, id string) error {
 }
 
 // ListMembers lists the accounts in a list of the client's own account.
-func (c *Client) ListMembers(ctx context.Context, id string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) ListMembers(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, listPath(id)+"/members", cut)
 }
 
@@ -48,7 +48,7 @@ func (c *Client) RemoveFromList(ctx context.Context, id, ref string) error {
 }
 
 // ListTimeline lists the posts of the accounts in a list of the client's own account.
-func (c *Client) ListTimeline(ctx context.Context, id string, cut social.Cut, only ...social.PostFilter) (social.Page[social.Post], error) {
+func (c *Client) ListTimeline(ctx context.Context, id string, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/timelines/lists/"+url.PathEscape(id), cut, only)
 }
 

@@ -23,7 +23,7 @@ func (c *Client) Appeal(ctx context.Context, in Appeal) (out social.Report, err 
 }
 
 // Reports lists the reports in a state, ReportOpen or ReportResolved, newest first.
-func (c *Client) Reports(ctx context.Context, state string, cut social.Cut) (out Gathered[social.Report], err error) {
+func (c *Client) Reports(ctx context.Context, state string, cut social.PageRequest) (out Gathered[social.Report], err error) {
 	q := cutValues(cut)
 	q.Set("state", state)
 	return out, c.call(ctx, "GET", moderationPath+"reports?"+q.Encode(), nil, &out)
@@ -35,7 +35,7 @@ func (c *Client) Moderate(ctx context.Context, in social.NewAction) (out social.
 }
 
 // AuditLog lists what moderators have done, newest first.
-func (c *Client) AuditLog(ctx context.Context, cut social.Cut) (out Gathered[social.Action], err error) {
+func (c *Client) AuditLog(ctx context.Context, cut social.PageRequest) (out Gathered[social.Action], err error) {
 	return out, c.call(ctx, "GET", moderationPath+"log"+cutQuery(cut), nil, &out)
 }
 
@@ -45,7 +45,7 @@ func (c *Client) InspectUser(ctx context.Context, ref string) (out social.User, 
 }
 
 // InspectPosts lists the posts of an account, also one that is silenced or suspended.
-func (c *Client) InspectPosts(ctx context.Context, ref string, cut social.Cut) (social.Page[social.Post], error) {
+func (c *Client) InspectPosts(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.Post], error) {
 	return list[social.Post](ctx, c, moderationPath+"users/"+url.PathEscape(ref)+"/posts", cut)
 }
 
@@ -71,7 +71,7 @@ func (c *Client) ChangeSettings(ctx context.Context, in social.SettingsPatch) (o
 
 // Filters lists the words and links that are blocked or held, all on one page.
 func (c *Client) Filters(ctx context.Context) (social.Page[social.Filter], error) {
-	return list[social.Filter](ctx, c, moderationPath+"filters", social.Cut{})
+	return list[social.Filter](ctx, c, moderationPath+"filters", social.PageRequest{})
 }
 
 // AddFilter blocks words or links, or has posts with them held.
@@ -85,7 +85,7 @@ func (c *Client) RemoveFilter(ctx context.Context, id string) error {
 }
 
 // Invites lists the invitations, newest first.
-func (c *Client) Invites(ctx context.Context, cut social.Cut) (out Gathered[social.Invite], err error) {
+func (c *Client) Invites(ctx context.Context, cut social.PageRequest) (out Gathered[social.Invite], err error) {
 	return out, c.call(ctx, "GET", moderationPath+"invites"+cutQuery(cut), nil, &out)
 }
 

@@ -9,12 +9,12 @@ import (
 
 // Notifications lists the notifications of the client's account, newest first. Related
 // ones are grouped.
-func (c *Client) Notifications(ctx context.Context, cut social.Cut) (out NotificationPage, err error) {
+func (c *Client) Notifications(ctx context.Context, cut social.PageRequest) (out NotificationPage, err error) {
 	return out, c.call(ctx, "GET", "/v1/notifications"+cutQuery(cut), nil, &out)
 }
 
 // EachNotification is like Notifications, without grouping.
-func (c *Client) EachNotification(ctx context.Context, cut social.Cut) (out NotificationPage, err error) {
+func (c *Client) EachNotification(ctx context.Context, cut social.PageRequest) (out NotificationPage, err error) {
 	q := cutValues(cut)
 	q.Set("grouped", "false")
 	return out, c.call(ctx, "GET", "/v1/notifications?"+q.Encode(), nil, &out)
@@ -66,7 +66,7 @@ func (c *Client) Publish(ctx context.Context, in NewMessage) (out social.Channel
 }
 
 // Channel lists the messages in a channel, newest first.
-func (c *Client) Channel(ctx context.Context, name string, cut social.Cut) (social.Page[social.ChannelMessage], error) {
+func (c *Client) Channel(ctx context.Context, name string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
 	return list[social.ChannelMessage](ctx, c, "/v1/channels/"+url.PathEscape(name), cut)
 }
 
@@ -77,7 +77,7 @@ func (c *Client) CreateChannel(ctx context.Context, in NewChannel) (out social.C
 
 // Channels lists the private channels that the client's account is in, all on one page.
 func (c *Client) Channels(ctx context.Context) (social.Page[social.Channel], error) {
-	return list[social.Channel](ctx, c, "/v1/channels", social.Cut{})
+	return list[social.Channel](ctx, c, "/v1/channels", social.PageRequest{})
 }
 
 // DeleteChannel deletes a private channel.
@@ -86,7 +86,7 @@ func (c *Client) DeleteChannel(ctx context.Context, name string) error {
 }
 
 // ChannelMembers lists its members.
-func (c *Client) ChannelMembers(ctx context.Context, name string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) ChannelMembers(ctx context.Context, name string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, channelPath(name)+"/members", cut)
 }
 

@@ -13,27 +13,27 @@ import (
 // ignored.
 
 // UserPosts lists an account's posts and reposts.
-func (c *Client) UserPosts(ctx context.Context, ref string, cut social.Cut, only ...social.PostFilter) (social.Page[social.Post], error) {
+func (c *Client) UserPosts(ctx context.Context, ref string, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, userPath(ref)+"/posts", cut, only)
 }
 
 // Home lists the posts of those whom the client's account follows.
-func (c *Client) Home(ctx context.Context, cut social.Cut, only ...social.PostFilter) (social.Page[social.Post], error) {
+func (c *Client) Home(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/timelines/home", cut, only)
 }
 
 // Mentions lists the posts that mention the client's account.
-func (c *Client) Mentions(ctx context.Context, cut social.Cut, only ...social.PostFilter) (social.Page[social.Post], error) {
+func (c *Client) Mentions(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/timelines/mentions", cut, only)
 }
 
 // Tagged lists the public posts with a hashtag.
-func (c *Client) Tagged(ctx context.Context, tag string, cut social.Cut, only ...social.PostFilter) (social.Page[social.Post], error) {
+func (c *Client) Tagged(ctx context.Context, tag string, cut social.PageRequest, only ...social.PostFilter) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/timelines/tags/"+url.PathEscape(tag), cut, only)
 }
 
 // Public lists all public posts, without reposts.
-func (c *Client) Public(ctx context.Context, cut social.Cut, only ...social.PostFilter) (out PublicPage, err error) {
+func (c *Client) Public(ctx context.Context, cut social.PageRequest, only ...social.PostFilter) (out PublicPage, err error) {
 	return out, c.call(ctx, "GET", "/v1/timelines/public"+postQuery(cut, only), nil, &out)
 }
 
@@ -57,7 +57,7 @@ func (c *Client) Unlike(ctx context.Context, id string) error {
 }
 
 // Likes lists who likes a post.
-func (c *Client) Likes(ctx context.Context, id string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Likes(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, postPath(id)+"/likes", cut)
 }
 
@@ -72,17 +72,17 @@ func (c *Client) Unrepost(ctx context.Context, id string) error {
 }
 
 // Reposts lists who reposted a post.
-func (c *Client) Reposts(ctx context.Context, id string, cut social.Cut) (social.Page[social.User], error) {
+func (c *Client) Reposts(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return list[social.User](ctx, c, postPath(id)+"/reposts", cut)
 }
 
 // Thread returns a post with its ancestors and a page of its descendants.
-func (c *Client) Thread(ctx context.Context, id string, cut social.Cut) (out social.Thread[social.Post], err error) {
+func (c *Client) Thread(ctx context.Context, id string, cut social.PageRequest) (out social.Thread[social.Post], err error) {
 	return out, c.call(ctx, "GET", postPath(id)+"/thread"+cutQuery(cut), nil, &out)
 }
 
 // PostHistory lists the versions of a post's text, newest first.
-func (c *Client) PostHistory(ctx context.Context, id string, cut social.Cut) (social.Page[social.PostVersion], error) {
+func (c *Client) PostHistory(ctx context.Context, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
 	return list[social.PostVersion](ctx, c, postPath(id)+"/history", cut)
 }
 
@@ -91,11 +91,11 @@ func (c *Client) Preview(ctx context.Context, id string) (out social.Preview, er
 	return out, c.call(ctx, "GET", postPath(id)+"/preview", nil, &out)
 }
 
-func listPosts(ctx context.Context, c *Client, path string, cut social.Cut, only []social.PostFilter) (out social.Page[social.Post], err error) {
+func listPosts(ctx context.Context, c *Client, path string, cut social.PageRequest, only []social.PostFilter) (out social.Page[social.Post], err error) {
 	return out, c.call(ctx, "GET", path+postQuery(cut, only), nil, &out)
 }
 
-func postQuery(cut social.Cut, only []social.PostFilter) string {
+func postQuery(cut social.PageRequest, only []social.PostFilter) string {
 	q := cutValues(cut)
 	if len(only) > 0 {
 		addFilter(q, only[0])
@@ -124,7 +124,7 @@ func addFilter(q url.Values, f social.PostFilter) {
 	}
 }
 
-func cutValues(cut social.Cut) url.Values {
+func cutValues(cut social.PageRequest) url.Values {
 	q := url.Values{}
 	if cut.Cursor != "" {
 		q.Set("cursor", cut.Cursor)
@@ -151,26 +151,26 @@ func (c *Client) Unbookmark(ctx context.Context, id string) error {
 }
 
 // Bookmarks lists the bookmarks of the client's account.
-func (c *Client) Bookmarks(ctx context.Context, cut social.Cut) (social.Page[social.Post], error) {
+func (c *Client) Bookmarks(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/bookmarks", cut, nil)
 }
 
 // Liked lists the posts that the client's account likes.
-func (c *Client) Liked(ctx context.Context, cut social.Cut) (social.Page[social.Post], error) {
+func (c *Client) Liked(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
 	return listPosts(ctx, c, "/v1/likes", cut, nil)
 }
 
 // LatestBookmarks is Bookmarks in the order in which they were made, the latest first.
-func (c *Client) LatestBookmarks(ctx context.Context, cut social.Cut) (social.Page[social.Post], error) {
+func (c *Client) LatestBookmarks(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
 	return c.saved(ctx, "/v1/bookmarks", cut)
 }
 
 // LatestLiked is Liked in the order in which the likes were made, the latest first.
-func (c *Client) LatestLiked(ctx context.Context, cut social.Cut) (social.Page[social.Post], error) {
+func (c *Client) LatestLiked(ctx context.Context, cut social.PageRequest) (social.Page[social.Post], error) {
 	return c.saved(ctx, "/v1/likes", cut)
 }
 
-func (c *Client) saved(ctx context.Context, path string, cut social.Cut) (out social.Page[social.Post], err error) {
+func (c *Client) saved(ctx context.Context, path string, cut social.PageRequest) (out social.Page[social.Post], err error) {
 	q := cutValues(cut)
 	q.Set("sort", "saved")
 	return out, c.call(ctx, "GET", path+"?"+q.Encode(), nil, &out)
@@ -188,7 +188,7 @@ func (c *Client) Unpin(ctx context.Context, id string) error {
 
 // Pins lists the posts that an account has pinned.
 func (c *Client) Pins(ctx context.Context, ref string) (social.Page[social.Post], error) {
-	return listPosts(ctx, c, userPath(ref)+"/pins", social.Cut{}, nil)
+	return listPosts(ctx, c, userPath(ref)+"/pins", social.PageRequest{}, nil)
 }
 
 // PostingDefaults returns the settings with which apps of the client's account start a new post.
@@ -205,7 +205,7 @@ const followedTagsPath = "/v1/followed-tags"
 
 // FollowedTags lists the hashtags that the client's account follows, all on one page.
 func (c *Client) FollowedTags(ctx context.Context) (social.Page[social.FollowedTag], error) {
-	return list[social.FollowedTag](ctx, c, followedTagsPath, social.Cut{})
+	return list[social.FollowedTag](ctx, c, followedTagsPath, social.PageRequest{})
 }
 
 // FollowTag adds the public posts with a hashtag to the home timeline of the client's account.

@@ -31,7 +31,7 @@ func (c *Client) call(ctx context.Context, method, path string, in, out any, hea
 }
 
 // list gets a page of a list.
-func list[T any](ctx context.Context, c *Client, path string, cut social.Cut) (out social.Page[T], err error) {
+func list[T any](ctx context.Context, c *Client, path string, cut social.PageRequest) (out social.Page[T], err error) {
 	return out, c.call(ctx, "GET", path+cutQuery(cut), nil, &out)
 }
 

@@ -9,24 +9,24 @@ import (
 )
 
 // SearchPosts finds posts that the client's account may see.
-func (c *Client) SearchPosts(ctx context.Context, in social.Search, cut social.Cut) (out FoundPostPage, err error) {
+func (c *Client) SearchPosts(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundPostPage, err error) {
 	in.Type = social.SearchPosts
 	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
 }
 
 // SearchUsers finds users by the beginnings of their names.
-func (c *Client) SearchUsers(ctx context.Context, in social.Search, cut social.Cut) (out FoundUserPage, err error) {
+func (c *Client) SearchUsers(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundUserPage, err error) {
 	in.Type = social.SearchUsers
 	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
 }
 
 // SearchTags finds hashtags by prefix, those with the most posts first.
-func (c *Client) SearchTags(ctx context.Context, in social.Search, cut social.Cut) (out FoundTagPage, err error) {
+func (c *Client) SearchTags(ctx context.Context, in social.Search, cut social.PageRequest) (out FoundTagPage, err error) {
 	in.Type = social.SearchTags
 	return out, c.call(ctx, "GET", searchPath(in, cut), nil, &out)
 }
 
-func searchPath(in social.Search, cut social.Cut) string {
+func searchPath(in social.Search, cut social.PageRequest) string {
 	q := cutValues(cut)
 	for name, value := range map[string]string{
 		"q": in.Query, "type": string(in.Type), "sort": string(in.Order), "author": in.Author,

@@ -24,7 +24,7 @@ func (c *Client) Renew(ctx context.Context) (out Token, err error) {
 }
 
 // LogIns lists where the client's account is logged in.
-func (c *Client) LogIns(ctx context.Context, cut social.Cut) (social.Page[social.LogIn], error) {
+func (c *Client) LogIns(ctx context.Context, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	return list[social.LogIn](ctx, c, "/v1/sessions", cut)
 }
 

@@ -37,7 +37,7 @@ func (c *Client) DismissNotice(ctx context.Context, ref, notice string) error {
 }
 
 // Users lists all accounts.
-func (c *Client) Users(ctx context.Context, cut social.Cut) (out UsersPage, err error) {
+func (c *Client) Users(ctx context.Context, cut social.PageRequest) (out UsersPage, err error) {
 	return out, c.call(ctx, "GET", "/v1/users"+cutQuery(cut), nil, &out)
 }
 
@@ -101,4 +101,4 @@ func (c *Client) DeletePost(ctx context.Context, id string) error {
 func userPath(ref string) string { return "/v1/users/" + url.PathEscape(ref) }
 func postPath(id string) string  { return "/v1/posts/" + url.PathEscape(id) }
 
-func cutQuery(cut social.Cut) string { return postQuery(cut, nil) }
+func cutQuery(cut social.PageRequest) string { return postQuery(cut, nil) }

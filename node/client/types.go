@@ -12,8 +12,8 @@ import (
 type (
 	// Page is a page of a list.
 	Page[T any] = social.Page[T]
-	// Cut names the page that is wanted.
-	Cut = social.Cut
+	// PageRequest names the page that is wanted.
+	PageRequest = social.PageRequest
 
 	User             = social.User
 	UserPatch        = social.UserPatch

@@ -14,7 +14,7 @@ func (c *Client) CreateWebhook(ctx context.Context, in NewWebhook) (out social.W
 }
 
 // Webhooks lists the webhooks of the client's own account.
-func (c *Client) Webhooks(ctx context.Context, cut social.Cut) (social.Page[social.Webhook], error) {
+func (c *Client) Webhooks(ctx context.Context, cut social.PageRequest) (social.Page[social.Webhook], error) {
 	return list[social.Webhook](ctx, c, "/v1/webhooks", cut)
 }
 
@@ -48,7 +48,7 @@ func (c *Client) TestWebhook(ctx context.Context, id, key string) (out social.We
 
 // WebhookDeliveries lists the deliveries to a webhook, including pending ones, newest
 // first. State, if not empty, is a filter.
-func (c *Client) WebhookDeliveries(ctx context.Context, id string, state social.DeliveryState, cut social.Cut) (out social.Page[social.WebhookDelivery], err error) {
+func (c *Client) WebhookDeliveries(ctx context.Context, id string, state social.DeliveryState, cut social.PageRequest) (out social.Page[social.WebhookDelivery], err error) {
 	q := cutValues(cut)
 	if state != "" {
 		q.Set("state", string(state))

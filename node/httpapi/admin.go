@@ -23,7 +23,7 @@ func adminOf(ctx context.Context) string {
 	return admin
 }
 
-var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: apitypes.KindApart, Title: "Served at another address"}
+var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: apitypes.KindAdminOnly, Title: "Served at another address"}
 
 // checkListener refuses a request that only the admin listener serves. Only operators are
 // told where that is.

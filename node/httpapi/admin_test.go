@@ -35,7 +35,7 @@ func TestWhatIsForOperatorsIsServedOnlyAtTheirAddress(t *testing.T) {
 		forOperators := strings.HasPrefix(path, "/v1/cluster/") || path == "/metrics"
 		for _, header := range [][]string{nil, asOperator} {
 			rec := sendPublic(a, "GET", target, header...)
-			if refused := rec.Code == http.StatusNotFound && strings.Contains(rec.Body.String(), client.KindApart); refused != forOperators {
+			if refused := rec.Code == http.StatusNotFound && strings.Contains(rec.Body.String(), client.KindAdminOnly); refused != forOperators {
 				t.Errorf("GET %s: %d %s", target, rec.Code, rec.Body)
 			}
 			told := strings.Contains(rec.Body.String(), adminURL) || rec.Header().Get(client.HeaderAdmin) != ""

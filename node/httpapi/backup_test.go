@@ -24,7 +24,7 @@ func frameOf(p store.Partition) []byte { return bytes.Repeat([]byte{byte(p)}, 16
 type fakeBackups struct{ *world }
 
 func (f fakeBackups) Backup(ctx context.Context, w io.Writer, p store.Partition, _, _ bool) error {
-	if err := f.do(ctx, social.Identity{}, social.Cut{}); err != nil {
+	if err := f.do(ctx, social.Identity{}, social.PageRequest{}); err != nil {
 		return err
 	}
 	if p == 13 {
@@ -35,7 +35,7 @@ func (f fakeBackups) Backup(ctx context.Context, w io.Writer, p store.Partition,
 }
 
 func (f fakeBackups) Restore(ctx context.Context, block []byte, _ bool, _ string) (client.Restored, error) {
-	return client.Restored{Rows: len(block)}, f.do(ctx, social.Identity{}, social.Cut{})
+	return client.Restored{Rows: len(block)}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 // serveOperator puts an API behind the server that guards it.

@@ -125,10 +125,10 @@ func (fakeApplications) Authenticate(_ context.Context, key string) (changes.Key
 }
 func (fakeApplications) Check(context.Context, changes.Key) error { return nil }
 func (f fakeApplications) Create(ctx context.Context, _ social.NewApplicationKey) (social.ApplicationKey, error) {
-	return applicationKey, f.do(ctx, social.Identity{}, social.Cut{})
+	return applicationKey, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeApplications) List(ctx context.Context) ([]social.ApplicationKey, error) {
-	return []social.ApplicationKey{applicationKey}, f.do(ctx, social.Identity{}, social.Cut{})
+	return []social.ApplicationKey{applicationKey}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeApplications) Revoke(ctx context.Context, _ social.KeyRevocation) ([]social.ApplicationKey, error) {
 	return f.List(ctx)
@@ -154,7 +154,7 @@ func TestTheClientFollowsTheChangeFeed(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, nil)
 	var got []string
-	err := c.With(client.WithToken(opToken)).Changes(t.Context(), client.Following{After: "A b", Types: []string{"user", "post"}, Once: true}, func(l client.Change) error {
+	err := c.With(client.WithToken(opToken)).Changes(t.Context(), client.FeedOptions{After: "A b", Types: []string{"user", "post"}, Once: true}, func(l client.Change) error {
 		got = append(got, l.Cursor+" "+string(l.Op)+" "+l.ID)
 		return nil
 	})

@@ -15,7 +15,7 @@ type Channels interface {
 	NewChannel(ctx context.Context, who social.Identity, title, key string) (social.Channel, error)
 	Channels(ctx context.Context, who social.Identity) ([]social.Channel, error)
 	DeleteChannel(ctx context.Context, who social.Identity, name string) error
-	Members(ctx context.Context, who social.Identity, name string, cut social.Cut) (social.Page[social.User], error)
+	Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error)
 	AddMember(ctx context.Context, who social.Identity, name, other string) error
 	RemoveMember(ctx context.Context, who social.Identity, name, other string) error
 }

@@ -36,7 +36,7 @@ func serve(t *testing.T, change func(*Config)) (*client.Client, *world) {
 func TestTheClientSpeaksEveryRoute(t *testing.T) {
 	t.Parallel()
 	c, w := serve(t, func(c *Config) { c.Faults = c.Cluster.(fakeCluster) })
-	ctx, cut := t.Context(), social.Cut{Limit: 3, Cursor: "a b"}
+	ctx, cut := t.Context(), social.PageRequest{Limit: 3, Cursor: "a b"}
 	for name, call := range map[string]func() error{
 		"SignUp": func() error {
 			s, err := c.SignUp(ctx, client.SignUp{Username: "alice", Password: "correct horse"})
@@ -368,7 +368,7 @@ func TestTheClientSpeaksEveryRoute(t *testing.T) {
 		},
 		"Repair": func() error { return c.With(client.WithToken(opToken)).Repair(ctx) },
 		"Plan": func() error {
-			ch := client.Changes{Add: []string{"100:east", "50"}, Remove: []string{"a"}, Weight: []string{"b:1"}, Zone: []string{"c:"}}
+			ch := client.RingChanges{Add: []string{"100:east", "50"}, Remove: []string{"a"}, Weight: []string{"b:1"}, Zone: []string{"c:"}}
 			_, err := c.Plan(ctx, ch)
 			return got(err, reflect.DeepEqual(w.changes, ch))
 		},
@@ -398,11 +398,11 @@ func TestTheClientKeepsItsSessionAndCapturesCopies(t *testing.T) {
 	if reply.Status != 201 || reply.Copies != 2 || reply.Session == "" || reply.RequestID == "" {
 		t.Errorf("captured %+v", reply)
 	}
-	if _, err := c.Home(t.Context(), social.Cut{}); err != nil || len(w.req.Needs(7)) != 1 {
+	if _, err := c.Home(t.Context(), social.PageRequest{}); err != nil || len(w.req.Needs(7)) != 1 {
 		t.Errorf("the next request needs %v, %v", w.req.Needs(7), err)
 	}
 	fresh := c.With(client.WithSession(""))
-	if _, err := fresh.Home(t.Context(), social.Cut{}); err != nil || len(w.req.Needs(7)) != 0 {
+	if _, err := fresh.Home(t.Context(), social.PageRequest{}); err != nil || len(w.req.Needs(7)) != 0 {
 		t.Errorf("another session needs %v, %v", w.req.Needs(7), err)
 	}
 }
@@ -416,7 +416,7 @@ func TestTheClientCarriesItsWishes(t *testing.T) {
 	if w.req.Durability != 3 || w.req.Consistency != 1 {
 		t.Errorf("the store was asked for %d copies, consistency %d", w.req.Durability, w.req.Consistency)
 	}
-	if _, err := c.With(client.WithConsistency("quorum")).Users(t.Context(), social.Cut{Limit: 5}); err != nil || w.cut.Limit != 5 {
+	if _, err := c.With(client.WithConsistency("quorum")).Users(t.Context(), social.PageRequest{Limit: 5}); err != nil || w.cut.Limit != 5 {
 		t.Errorf("limit %d, %v", w.cut.Limit, err)
 	}
 }

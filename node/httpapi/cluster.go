@@ -255,7 +255,7 @@ func (a *api) planRoutes() {
 		Weight []string `query:"weight,explode" maxItems:"100" doc:"NODE:WEIGHT sets a new weight."`
 		Zone   []string `query:"zone,explode" maxItems:"100" doc:"NODE:ZONE sets a new zone; empty for none."`
 	}) (*planReply, error) {
-		p, err := a.Cluster.Plan(ctx, apitypes.Changes{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).IsOperator())
+		p, err := a.Cluster.Plan(ctx, apitypes.RingChanges{Add: in.Add, Remove: in.Remove, Weight: in.Weight, Zone: in.Zone}, exchangeOf(ctx).IsOperator())
 		return &planReply{p}, err
 	})
 }

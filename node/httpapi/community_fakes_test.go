@@ -19,13 +19,13 @@ type (
 var complaint = social.Report{ID: postID, Kind: social.ReportComplaint, State: social.ReportOpen}
 
 func (f fakeUsers) MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error) {
-	return nil, f.named(ref).do(ctx, who, social.Cut{})
+	return nil, f.named(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) MuteWords(ctx context.Context, who social.Identity, ref string, words []string) error {
 	return f.named(ref).write(ctx, who)
 }
 
-func (f fakeGraph) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.named(ref).do(ctx, who, cut)
 }
 func (f fakeGraph) Approve(ctx context.Context, who social.Identity, ref, other string) error {
@@ -53,13 +53,13 @@ func (f fakePosts) Pin(ctx context.Context, who social.Identity, id string) erro
 func (f fakePosts) Unpin(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakePosts) Bookmarks(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
 }
-func (f fakePosts) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakePosts) Liked(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.do(ctx, who, cut)
 }
-func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, _ string, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakePosts) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, _ string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: string(mark)}, f.do(ctx, who, cut)
 }
 func (f fakePosts) FollowTag(ctx context.Context, who social.Identity, tag string) error {
@@ -69,15 +69,15 @@ func (f fakePosts) UnfollowTag(ctx context.Context, who social.Identity, tag str
 	return f.named(tag).write(ctx, who)
 }
 func (f fakePosts) FollowedTags(ctx context.Context, who social.Identity) ([]string, error) {
-	return []string{"tea"}, f.do(ctx, who, social.Cut{})
+	return []string{"tea"}, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
-	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).do(ctx, who, social.Cut{})
+	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) SetPostingDefaults(ctx context.Context, who social.Identity, ref string, _ social.PostingDefaultsPatch) (social.PostingDefaults, error) {
 	return social.PostingDefaults{Visibility: social.Unlisted}, f.named(ref).write(ctx, who)
 }
-func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, _ social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakePosts) Pinned(ctx context.Context, who social.Identity, ref string, _ social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Next: "more"}, f.named(ref).do(ctx, who, cut)
 }
 
@@ -90,20 +90,20 @@ func (f fakeModeration) Appeal(ctx context.Context, who social.Identity, action,
 func (f fakeModeration) Hold(ctx context.Context, who social.Identity, in social.NewPost) (social.Job, error) {
 	return social.Job{}, f.write(ctx, who)
 }
-func (f fakeModeration) Reports(ctx context.Context, who social.Identity, state string, cut social.Cut) (social.Page[social.Report], store.Coverage, error) {
+func (f fakeModeration) Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
 	return social.Page[social.Report]{Items: []social.Report{complaint}, Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
 }
 func (f fakeModeration) Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error) {
 	return social.Action{}, f.write(ctx, who)
 }
-func (f fakeModeration) Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error) {
+func (f fakeModeration) Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
 	return social.Page[social.Action]{Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
 }
 func (f fakeModeration) File(ctx context.Context, who social.Identity, media string) (string, error) {
-	return media, f.do(ctx, who, social.Cut{})
+	return media, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeModeration) User(ctx context.Context, who social.Identity, ref string) (social.User, error) {
-	return alice, f.named(ref).do(ctx, who, social.Cut{})
+	return alice, f.named(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeModeration) SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error) {
 	return alice, f.named(ref).write(ctx, who)
@@ -112,13 +112,13 @@ func (f fakeModeration) Reset(ctx context.Context, who social.Identity, ref stri
 	return social.ResetCode{}, f.named(ref).write(ctx, who)
 }
 func (f fakeModeration) Settings(ctx context.Context) (social.Settings, error) {
-	return social.Settings{SignUp: social.SignUpOpen}, f.do(ctx, social.Identity{}, social.Cut{})
+	return social.Settings{SignUp: social.SignUpOpen}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeModeration) Configure(ctx context.Context, who social.Identity, in social.SettingsPatch) (social.Settings, error) {
 	return social.Settings{SignUp: social.SignUpOpen}, f.write(ctx, who)
 }
 func (f fakeModeration) Community(ctx context.Context) (social.Community, error) {
-	return social.Community{Name: "Tea"}, f.do(ctx, social.Identity{}, social.Cut{})
+	return social.Community{Name: "Tea"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeModeration) Describe(ctx context.Context, who social.Identity, _ social.CommunityPatch) (social.Community, error) {
 	return social.Community{Name: "Tea"}, f.write(ctx, who)
@@ -127,7 +127,7 @@ func (f fakeModeration) SetCommunityPicture(ctx context.Context, who social.Iden
 	return social.Community{Name: "Tea"}, f.write(ctx, who)
 }
 func (f fakeModeration) Filters(ctx context.Context, who social.Identity) ([]social.Filter, error) {
-	return nil, f.do(ctx, who, social.Cut{})
+	return nil, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeModeration) AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error) {
 	return social.Filter{NewFilter: in}, f.write(ctx, who)
@@ -135,7 +135,7 @@ func (f fakeModeration) AddFilter(ctx context.Context, who social.Identity, in s
 func (f fakeModeration) RemoveFilter(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakeModeration) Invites(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Invite], store.Coverage, error) {
+func (f fakeModeration) Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
 	return social.Page[social.Invite]{Next: "more"}, store.Coverage{}, f.do(ctx, who, cut)
 }
 func (f fakeModeration) Invite(ctx context.Context, who social.Identity, in social.NewInvite) (social.Invite, error) {
@@ -146,7 +146,7 @@ func (f fakeModeration) EndInvite(ctx context.Context, who social.Identity, code
 }
 
 func (f fakeSecurity) Security(ctx context.Context, who social.Identity, ref string) (social.Security, error) {
-	return social.Security{}, f.named(ref).do(ctx, who, social.Cut{})
+	return social.Security{}, f.named(ref).do(ctx, who, social.PageRequest{})
 }
 func (f fakeSecurity) SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error {
 	return f.named(ref).write(ctx, who)
@@ -155,7 +155,7 @@ func (f fakeSecurity) ConfirmEmail(ctx context.Context, code string) error {
 	return f.named(code).write(ctx, social.Identity{})
 }
 func (f fakeSecurity) AskForReset(_ context.Context, username, address string) error {
-	return f.do(context.Background(), social.Identity{}, social.Cut{})
+	return f.do(context.Background(), social.Identity{}, social.PageRequest{})
 }
 func (f fakeSecurity) Reset(ctx context.Context, code, password string) error {
 	return f.named(code).write(ctx, social.Identity{})
@@ -170,19 +170,19 @@ func (f fakeSecurity) DisableTwoFactor(ctx context.Context, who social.Identity,
 	return f.named(ref).write(ctx, who)
 }
 func (f fakeSecurity) Suspension(ctx context.Context, username, password string) (social.Identity, string, error) {
-	return social.Identity{User: aliceID}, postID, f.do(ctx, social.Identity{}, social.Cut{})
+	return social.Identity{User: aliceID}, postID, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 func (f fakeChannels) NewChannel(ctx context.Context, who social.Identity, title, key string) (social.Channel, error) {
 	return social.Channel{}, f.write(ctx, who)
 }
 func (f fakeChannels) Channels(ctx context.Context, who social.Identity) ([]social.Channel, error) {
-	return nil, f.do(ctx, who, social.Cut{})
+	return nil, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeChannels) DeleteChannel(ctx context.Context, who social.Identity, name string) error {
 	return f.named(name).write(ctx, who)
 }
-func (f fakeChannels) Members(ctx context.Context, who social.Identity, name string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeChannels) Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.named(name).do(ctx, who, cut)
 }
 func (f fakeChannels) AddMember(ctx context.Context, who social.Identity, name, other string) error {

@@ -12,8 +12,8 @@ import (
 
 // Conversations manages the direct posts of accounts.
 type Conversations interface {
-	List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Conversation[*social.Post]], error)
-	Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error)
+	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Conversation[*social.Post]], error)
+	Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error)
 	Read(ctx context.Context, who social.Identity, id, upTo string) error
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Hide(ctx context.Context, who social.Identity, id string) error

@@ -8,12 +8,12 @@ import (
 
 type fakeConversations struct{ *world }
 
-func (f fakeConversations) List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Conversation[*social.Post]], error) {
+func (f fakeConversations) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Conversation[*social.Post]], error) {
 	one := social.Conversation[*social.Post]{ID: postID, People: []social.User{alice}, LastPost: &hello, Unread: true}
 	return social.Page[social.Conversation[*social.Post]]{Items: []social.Conversation[*social.Post]{one}, Next: "more"}, f.do(ctx, who, cut)
 }
 
-func (f fakeConversations) Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakeConversations) Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(id).do(ctx, who, cut)
 }
 
@@ -25,7 +25,7 @@ func (f fakeConversations) Read(ctx context.Context, who social.Identity, id, up
 }
 
 func (f fakeConversations) Unread(ctx context.Context, who social.Identity) (int, error) {
-	return 2, f.do(ctx, who, social.Cut{})
+	return 2, f.do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeConversations) Hide(ctx context.Context, who social.Identity, id string) error {

@@ -44,21 +44,21 @@ type world struct {
 	ready   bool
 	lacking []string // why no node can be spared
 	blocked []string
-	changes client.Changes
+	changes client.RingChanges
 
 	followed changes.Filter // of a reader of changes
 	patient  bool           // readers of changes wait for more
 
 	who    social.Identity
 	refs   []string // of users and posts
-	cut    social.Cut
+	cut    social.PageRequest
 	only   social.PostFilter
 	new    social.NewPost
 	search social.Search
 	req    *store.Request
 }
 
-func (w *world) do(ctx context.Context, who social.Identity, cut social.Cut) error {
+func (w *world) do(ctx context.Context, who social.Identity, cut social.PageRequest) error {
 	w.who, w.cut, w.req = who, cut, store.RequestOf(ctx)
 	if w.act != nil {
 		return w.act(ctx)
@@ -68,7 +68,7 @@ func (w *world) do(ctx context.Context, who social.Identity, cut social.Cut) err
 
 func (w *world) write(ctx context.Context, who social.Identity) error {
 	store.RequestOf(ctx).Record(store.Receipt{Partition: 7, Dot: causal.Dot{Replica: 9, Seq: 1}, Copies: 2})
-	return w.do(ctx, who, social.Cut{})
+	return w.do(ctx, who, social.PageRequest{})
 }
 
 // named records the ids that a call is about.
@@ -90,13 +90,13 @@ func (f fakeUsers) Create(ctx context.Context, in social.NewUser) (social.Sessio
 	return login, f.write(ctx, social.Identity{})
 }
 func (f fakeUsers) LogIn(ctx context.Context, _, _, _, device string) (social.Session, error) {
-	return login, f.named(device).do(ctx, social.Identity{}, social.Cut{}) // the token is in no row
+	return login, f.named(device).do(ctx, social.Identity{}, social.PageRequest{}) // the token is in no row
 }
-func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.LogIn], error) {
+func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	return social.Page[social.LogIn]{Items: []social.LogIn{{ID: postID, Device: "a phone", Current: true}}, Next: "more"}, f.do(ctx, who, cut)
 }
 func (f fakeUsers) Renew(ctx context.Context, who social.Identity, device string) (string, time.Time, error) {
-	return aliceToken, login.ExpiresAt, f.named(device).do(ctx, who, social.Cut{})
+	return aliceToken, login.ExpiresAt, f.named(device).do(ctx, who, social.PageRequest{})
 }
 func (f fakeUsers) EndLogIn(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
@@ -109,7 +109,7 @@ func (f fakeUsers) Authenticate(_ context.Context, token string) (social.Identit
 	return social.Identity{User: aliceID, TokenID: "t1", Expires: login.ExpiresAt}, nil
 }
 func (f fakeUsers) Get(ctx context.Context, ref string) (social.User, error) {
-	return alice, f.named(ref).do(ctx, social.Identity{}, social.Cut{})
+	return alice, f.named(ref).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeUsers) Update(ctx context.Context, who social.Identity, ref string, _ social.UserPatch) (social.User, error) {
 	return alice, f.named(ref).write(ctx, who)
@@ -117,11 +117,11 @@ func (f fakeUsers) Update(ctx context.Context, who social.Identity, ref string, 
 func (f fakeUsers) Delete(ctx context.Context, who social.Identity, ref string) error {
 	return f.named(ref).write(ctx, who)
 }
-func (f fakeUsers) List(ctx context.Context, cut social.Cut) (social.Page[social.User], store.Coverage, error) {
+func (f fakeUsers) List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, cut)
 }
 func (f fakeUsers) GetMany(ctx context.Context, ids []string) ([]social.User, error) {
-	return []social.User{alice}, f.named(ids...).do(ctx, social.Identity{}, social.Cut{})
+	return []social.User{alice}, f.named(ids...).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeUsers) SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error {
 	return f.named(ref).write(ctx, who)
@@ -139,7 +139,7 @@ func (f fakeUsers) Dismiss(ctx context.Context, who social.Identity, ref, notice
 type fakeTakeout struct{ *world }
 
 func (f fakeTakeout) Export(ctx context.Context, w io.Writer, who social.Identity, ref string) error {
-	if err := f.named(ref).do(ctx, who, social.Cut{}); err != nil {
+	if err := f.named(ref).do(ctx, who, social.PageRequest{}); err != nil {
 		return err
 	}
 	_, err := io.WriteString(w, "{}\n")
@@ -168,7 +168,7 @@ type fakeInsights struct{ *world }
 
 func (f fakeInsights) Insights(ctx context.Context, by string) (social.Insights, store.Coverage, error) {
 	return social.Insights{By: by, Periods: []social.Period{{Start: "2026-01-02", Active: 3}}, Retention: []social.Newcomers{}, Tags: []social.TagUse{}, Languages: []social.LanguageUse{}},
-		store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, social.Cut{})
+		store.Coverage{Asked: 256, Answered: 250}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 type fakeGraph struct{ *world }
@@ -179,24 +179,24 @@ func (f fakeGraph) Follow(ctx context.Context, who social.Identity, ref, other s
 func (f fakeGraph) Unfollow(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.named(ref, other).write(ctx, who)
 }
-func (f fakeGraph) list(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) list(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.named(ref).do(ctx, social.Identity{}, cut)
 }
-func (f fakeGraph) Following(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, cut)
 }
-func (f fakeGraph) Followers(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, cut)
 }
-func (f fakeGraph) Mutuals(ctx context.Context, ref, other string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Next: "more"}, f.named(ref, other).do(ctx, social.Identity{}, cut)
 }
-func (f fakeGraph) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.Suggestion], error) {
+func (f fakeGraph) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
 	because := social.SuggestionCause{Common: []string{"alice"}, Count: 1}
 	return social.Page[social.Suggestion]{Items: []social.Suggestion{{User: alice, Reason: because}}, Next: "more"}, f.named(ref).do(ctx, viewer, cut)
 }
 func (f fakeGraph) Path(ctx context.Context, ref, other string) ([]social.User, error) {
-	return []social.User{alice}, f.named(ref, other).do(ctx, social.Identity{}, social.Cut{})
+	return []social.User{alice}, f.named(ref, other).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeGraph) Counts(context.Context, string) (social.RelationCounts, error) {
 	return social.RelationCounts{Following: 1, Followers: 2, Friends: 1}, nil
@@ -207,17 +207,17 @@ func (f fakeGraph) Befriend(ctx context.Context, who social.Identity, ref, frien
 func (f fakeGraph) Unfriend(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
-func (f fakeGraph) private(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) private(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(ref).do(ctx, who, cut)
 }
-func (f fakeGraph) Requests(ctx context.Context, who social.Identity, ref string, _ social.RequestDirection, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Requests(ctx context.Context, who social.Identity, ref string, _ social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.private(ctx, who, ref, cut)
 }
 func (f fakeGraph) Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error) {
-	return []social.Related{{User: alice, Relation: social.Relation{Following: true}}}, f.named(ids...).do(ctx, who, social.Cut{})
+	return []social.Related{{User: alice, Relation: social.Relation{Following: true}}}, f.named(ids...).do(ctx, who, social.PageRequest{})
 }
 func (f fakeGraph) Relation(ctx context.Context, who social.Identity, ref, other string) (social.Relation, error) {
-	return social.Relation{Following: true}, f.named(ref, other).do(ctx, who, social.Cut{})
+	return social.Relation{Following: true}, f.named(ref, other).do(ctx, who, social.PageRequest{})
 }
 func (f fakeGraph) Block(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
@@ -225,7 +225,7 @@ func (f fakeGraph) Block(ctx context.Context, who social.Identity, ref, other st
 func (f fakeGraph) Unblock(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
-func (f fakeGraph) Blocks(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.private(ctx, who, ref, cut)
 }
 func (f fakeGraph) Mute(ctx context.Context, who social.Identity, ref, other string) error {
@@ -234,17 +234,17 @@ func (f fakeGraph) Mute(ctx context.Context, who social.Identity, ref, other str
 func (f fakeGraph) Unmute(ctx context.Context, who social.Identity, ref, other string) error {
 	return f.Follow(ctx, who, ref, other)
 }
-func (f fakeGraph) Mutes(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.private(ctx, who, ref, cut)
 }
-func (f fakeGraph) Friends(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeGraph) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return f.list(ctx, ref, cut)
 }
 
 type fakePreviews struct{ *world }
 
 func (f fakePreviews) Of(ctx context.Context, viewer social.Identity, id string) (social.Preview, error) {
-	return social.Preview{URL: "https://example.org/", Title: "Example"}, f.named(id).do(ctx, viewer, social.Cut{})
+	return social.Preview{URL: "https://example.org/", Title: "Example"}, f.named(id).do(ctx, viewer, social.PageRequest{})
 }
 
 type fakePosts struct{ *world }
@@ -260,10 +260,10 @@ func (f fakePosts) WithDefaults(_ context.Context, _ social.Identity, in social.
 	return in, nil
 }
 func (f fakePosts) View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error) {
-	return &hello, f.named(id).do(ctx, viewer, social.Cut{})
+	return &hello, f.named(id).do(ctx, viewer, social.PageRequest{})
 }
 func (f fakePosts) Views(ctx context.Context, viewer social.Identity, _ []string) ([]*social.Post, error) {
-	return []*social.Post{&hello}, f.do(ctx, viewer, social.Cut{})
+	return []*social.Post{&hello}, f.do(ctx, viewer, social.PageRequest{})
 }
 func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _ social.PostPatch) (social.Post, error) {
 	return hello, f.named(id).write(ctx, who)
@@ -271,7 +271,7 @@ func (f fakePosts) Revise(ctx context.Context, who social.Identity, id string, _
 func (f fakePosts) Delete(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakePosts) ByAuthor(ctx context.Context, viewer social.Identity, ref string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(ref).filtered(only).do(ctx, viewer, cut)
 }
 func (f fakePosts) Like(ctx context.Context, who social.Identity, id string) error {
@@ -286,33 +286,33 @@ func (f fakePosts) Repost(ctx context.Context, who social.Identity, id string) e
 func (f fakePosts) Unrepost(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakePosts) Likes(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakePosts) Likes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
 }
-func (f fakePosts) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakePosts) Reposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
 }
-func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Thread[*social.Post], error) {
+func (f fakePosts) Thread(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Thread[*social.Post], error) {
 	return social.Thread[*social.Post]{
 		Ancestors: []*social.Post{&hello, &hello}, Post: &hello, Next: "n.1",
 	}, f.named(id).do(ctx, viewer, cut)
 }
-func (f fakePosts) History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error) {
+func (f fakePosts) History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
 	return social.Page[social.PostVersion]{Items: []social.PostVersion{{Text: "first", At: madeAt}}, Next: "more"}, f.named(id).do(ctx, viewer, cut)
 }
 
 type fakeTimelines struct{ *world }
 
-func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakeTimelines) Home(ctx context.Context, who social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Items: []*social.Post{&hello, &hello}, Next: "n\"1", Prev: "p\"1"}, f.filtered(only).do(ctx, who, cut)
 }
-func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakeTimelines) Mentions(ctx context.Context, who social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.filtered(only).do(ctx, who, cut)
 }
-func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakeTimelines) Tagged(ctx context.Context, viewer social.Identity, tag string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(tag).filtered(only).do(ctx, viewer, cut)
 }
-func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], store.Coverage, error) {
+func (f fakeTimelines) Public(ctx context.Context, viewer social.Identity, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
 	return social.Page[*social.Post]{Next: "more"}, store.Coverage{Asked: 256, Answered: 250}, f.filtered(only).do(ctx, viewer, cut)
 }
 
@@ -329,7 +329,7 @@ func (f fakeCluster) Partitions(ctx context.Context, digest bool) ([]client.Part
 	if digest {
 		p.Digest = "d"
 	}
-	return []client.Partition{p}, f.do(ctx, social.Identity{}, social.Cut{})
+	return []client.Partition{p}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Health(context.Context) client.Health {
 	return client.Health{
@@ -338,7 +338,7 @@ func (f fakeCluster) Health(context.Context) client.Health {
 	}
 }
 func (f fakeCluster) Locate(ctx context.Context, key string) (client.Locate, error) {
-	return client.Locate{Key: key, Kind: "key", Owners: []client.Owner{}}, f.do(ctx, social.Identity{}, social.Cut{})
+	return client.Locate{Key: key, Kind: "key", Owners: []client.Owner{}}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Readiness(context.Context) client.Readiness {
 	if !f.ready {
@@ -346,18 +346,18 @@ func (f fakeCluster) Readiness(context.Context) client.Readiness {
 	}
 	return client.Readiness{Ready: true, SafeToRestartNext: len(f.lacking) == 0, WhyNot: append([]string{}, f.lacking...)}
 }
-func (f fakeCluster) Plan(ctx context.Context, ch client.Changes, _ bool) (client.Plan, error) {
+func (f fakeCluster) Plan(ctx context.Context, ch client.RingChanges, _ bool) (client.Plan, error) {
 	f.changes = ch
-	return client.Plan{Nodes: []client.PlanNode{}, Notes: []string{}}, f.do(ctx, social.Identity{}, social.Cut{})
+	return client.Plan{Nodes: []client.PlanNode{}, Notes: []string{}}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Leave(ctx context.Context) (client.Departure, error) {
-	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.Cut{})
+	return client.Departure{Node: "node-a", State: "leaving"}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Forget(ctx context.Context, node string) (client.Departure, error) {
-	return client.Departure{Node: node, State: "gone"}, f.named(node).do(ctx, social.Identity{}, social.Cut{})
+	return client.Departure{Node: node, State: "gone"}, f.named(node).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Repair(ctx context.Context) error {
-	return f.do(ctx, social.Identity{}, social.Cut{})
+	return f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeCluster) Block(ids []string) { f.blocked = ids }
 

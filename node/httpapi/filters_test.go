@@ -14,11 +14,11 @@ var wine = social.ContentFilter{
 }
 
 func (f fakeFilters) List(ctx context.Context, who social.Identity) ([]social.ContentFilter, error) {
-	return []social.ContentFilter{wine}, f.do(ctx, who, social.Cut{})
+	return []social.ContentFilter{wine}, f.do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeFilters) Get(ctx context.Context, who social.Identity, id string) (social.ContentFilter, error) {
-	return wine, f.named(id).do(ctx, who, social.Cut{})
+	return wine, f.named(id).do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeFilters) Create(ctx context.Context, who social.Identity, in social.NewContentFilter) (social.ContentFilter, error) {

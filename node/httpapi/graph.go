@@ -76,7 +76,7 @@ func (a *api) act(method, id, how string, tags []string, summary string, do func
 }
 
 // relation registers a public list of the accounts that are related to one.
-func (a *api) relation(name string, tags []string, summary string, list func(context.Context, string, social.Cut) (social.Page[social.User], error)) {
+func (a *api) relation(name string, tags []string, summary string, list func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) {
 	register(a, visitor, huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
 		Summary: summary, Tags: tags,
@@ -86,7 +86,7 @@ func (a *api) relation(name string, tags []string, summary string, list func(con
 }
 
 // privateRelation is like relation, for a list that only the account itself may see.
-func (a *api) privateRelation(name string, tags []string, summary string, list func(context.Context, social.Identity, string, social.Cut) (social.Page[social.User], error)) {
+func (a *api) privateRelation(name string, tags []string, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
 	register(a, account, huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/users/{user}/" + name,
 		Summary: summary, Tags: tags, Errors: []int{http.StatusForbidden},

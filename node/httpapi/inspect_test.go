@@ -22,7 +22,7 @@ func (f fakeInspector) Load(ctx context.Context) (client.Load, error) {
 	return client.Load{
 		Node: "node-a", Requests: client.Requests{Buckets: []client.Bucket{}}, Disk: client.Disk{Buckets: []client.Bucket{}},
 		Hot: client.Hot{Partitions: []client.HotPartition{}, Keys: []client.HotKey{{Kind: "posts", Owner: "ada"}}},
-	}, f.do(ctx, social.Identity{}, social.Cut{})
+	}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 func (f fakeInspector) Status(ctx context.Context) (client.Overview, error) {
@@ -34,7 +34,7 @@ func (f fakeInspector) Overview(ctx context.Context, _, _ bool) (client.Overview
 		Node: "node-a", Ring: client.Ring{Members: []client.RingMember{}},
 		Owners: [][]int{}, Nodes: []client.NodeReport{}, Lacking: []client.Lack{},
 		Verdict: client.ClusterHealth{Problems: []client.Finding{}, Notes: []string{}, UnderWay: []string{}, WhyNot: []string{}},
-	}, f.do(ctx, social.Identity{}, social.Cut{})
+	}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 func (f fakeInspector) History(_ context.Context, span string, _ time.Time) client.History {
@@ -49,14 +49,14 @@ func (f fakeInspector) Explain(ctx context.Context, id string) (client.Explanati
 	return client.Explanation{
 		ID: id, Kind: "post", Verdict: []string{}, Places: []client.ExplainedPlace{},
 		Rows: []client.ExplainedRow{}, Replicas: map[string]string{},
-	}, f.named(id).do(ctx, social.Identity{}, social.Cut{})
+	}, f.named(id).do(ctx, social.Identity{}, social.PageRequest{})
 }
 
 func (f fakeInspector) ExplainTo(ctx context.Context, who social.Identity, id string) (client.Explanation, error) {
 	return client.Explanation{
 		ID: id, Kind: "post", Verdict: []string{"for " + who.User}, Places: []client.ExplainedPlace{},
 		Rows: []client.ExplainedRow{}, Replicas: map[string]string{},
-	}, f.named(id).do(ctx, who, social.Cut{})
+	}, f.named(id).do(ctx, who, social.PageRequest{})
 }
 
 func TestExplainTakesTwoThingsWithAColonBetween(t *testing.T) {

@@ -28,7 +28,7 @@ type Jobs interface {
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Retry(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
-	List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.Cut) (social.Page[social.Job], error)
+	List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.PageRequest) (social.Page[social.Job], error)
 
 	Queues(ctx context.Context, who social.Identity) ([]social.Queue, error)
 	Pause(ctx context.Context, who social.Identity, queue string) error

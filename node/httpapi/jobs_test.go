@@ -85,7 +85,7 @@ func (f fakeJobs) Extend(ctx context.Context, who social.Identity, id, lease str
 }
 
 func (f fakeJobs) Get(ctx context.Context, who social.Identity, id string) (social.Job, error) {
-	return thumbnail, f.named(id).do(ctx, who, social.Cut{})
+	return thumbnail, f.named(id).do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeJobs) Retry(ctx context.Context, who social.Identity, id string) (social.Job, error) {
@@ -96,14 +96,14 @@ func (f fakeJobs) Delete(ctx context.Context, who social.Identity, id string) er
 	return f.named(id).write(ctx, who)
 }
 
-func (f fakeJobs) List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.Cut) (social.Page[social.Job], error) {
+func (f fakeJobs) List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.PageRequest) (social.Page[social.Job], error) {
 	j := thumbnail
 	j.State = state
 	return social.Page[social.Job]{Items: []social.Job{j}, Next: "more"}, f.named(queue).do(ctx, who, cut)
 }
 
 func (f fakeJobs) Queues(ctx context.Context, who social.Identity) ([]social.Queue, error) {
-	return []social.Queue{{Name: "thumbnails", Waiting: 3, Oldest: 7}}, f.do(ctx, who, social.Cut{})
+	return []social.Queue{{Name: "thumbnails", Waiting: 3, Oldest: 7}}, f.do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeJobs) DeleteQueue(ctx context.Context, who social.Identity, queue string) error {
@@ -111,7 +111,7 @@ func (f fakeJobs) DeleteQueue(ctx context.Context, who social.Identity, queue st
 }
 
 func (f fakeJobs) Schedules(ctx context.Context, who social.Identity, queue string) ([]social.JobSchedule, error) {
-	return []social.JobSchedule{nightly}, f.named(queue).do(ctx, who, social.Cut{})
+	return []social.JobSchedule{nightly}, f.named(queue).do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeJobs) SetSchedule(ctx context.Context, who social.Identity, in social.JobSchedule) (social.JobSchedule, error) {
@@ -132,7 +132,7 @@ func (f fakeJobs) NewToken(ctx context.Context, who social.Identity, queue, desc
 }
 
 func (f fakeJobs) Tokens(ctx context.Context, who social.Identity, queue string) ([]social.WorkerToken, error) {
-	return []social.WorkerToken{{ID: postID, Queue: queue, CreatedAt: madeAt}}, f.named(queue).do(ctx, who, social.Cut{})
+	return []social.WorkerToken{{ID: postID, Queue: queue, CreatedAt: madeAt}}, f.named(queue).do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeJobs) RevokeToken(ctx context.Context, who social.Identity, queue, id string) error {
@@ -152,7 +152,7 @@ func (f fakeBackground) StartExport(ctx context.Context, who social.Identity, re
 }
 
 func (f fakeBackground) OpenExport(ctx context.Context, who social.Identity, ref, job string) (io.ReadSeekCloser, string, error) {
-	err := f.named(ref, job).do(ctx, who, social.Cut{})
+	err := f.named(ref, job).do(ctx, who, social.PageRequest{})
 	return struct {
 		io.ReadSeeker
 		io.Closer

@@ -17,7 +17,7 @@ func (f fakeAccessKeys) NewKey(ctx context.Context, who social.Identity, ref, de
 }
 
 func (f fakeAccessKeys) Keys(ctx context.Context, who social.Identity, ref string) (social.Page[social.AccessKey], error) {
-	return social.Page[social.AccessKey]{Items: []social.AccessKey{accessKey}}, f.named(ref).do(ctx, who, social.Cut{})
+	return social.Page[social.AccessKey]{Items: []social.AccessKey{accessKey}}, f.named(ref).do(ctx, who, social.PageRequest{})
 }
 
 func (f fakeAccessKeys) RevokeKey(ctx context.Context, who social.Identity, ref, key string) error {

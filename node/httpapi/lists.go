@@ -15,8 +15,8 @@ type Lists interface {
 	Get(ctx context.Context, who social.Identity, id string) (social.List, error)
 	Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
-	List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.List], error)
-	Members(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[social.User], error)
+	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error)
+	Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error)
 	Add(ctx context.Context, who social.Identity, id, ref string) error
 	Remove(ctx context.Context, who social.Identity, id, ref string) error
 }

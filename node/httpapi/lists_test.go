@@ -17,7 +17,7 @@ func (f fakeLists) Create(ctx context.Context, who social.Identity, in social.Ne
 	return friendsList, f.named(in.Title).write(ctx, who)
 }
 func (f fakeLists) Get(ctx context.Context, who social.Identity, id string) (social.List, error) {
-	return friendsList, f.named(id).do(ctx, who, social.Cut{})
+	return friendsList, f.named(id).do(ctx, who, social.PageRequest{})
 }
 func (f fakeLists) Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error) {
 	return friendsList, f.named(id).write(ctx, who)
@@ -25,10 +25,10 @@ func (f fakeLists) Rename(ctx context.Context, who social.Identity, id, title st
 func (f fakeLists) Delete(ctx context.Context, who social.Identity, id string) error {
 	return f.named(id).write(ctx, who)
 }
-func (f fakeLists) List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.List], error) {
+func (f fakeLists) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error) {
 	return social.Page[social.List]{Items: []social.List{friendsList}, Next: "more"}, f.do(ctx, who, cut)
 }
-func (f fakeLists) Members(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+func (f fakeLists) Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, f.named(id).do(ctx, who, cut)
 }
 func (f fakeLists) Add(ctx context.Context, who social.Identity, id, ref string) error {
@@ -38,7 +38,7 @@ func (f fakeLists) Remove(ctx context.Context, who social.Identity, id, ref stri
 	return f.named(id, ref).write(ctx, who)
 }
 
-func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (f fakeTimelines) List(ctx context.Context, who social.Identity, list string, only social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return social.Page[*social.Post]{Items: []*social.Post{&hello}, Next: "more"}, f.named(list).filtered(only).do(ctx, who, cut)
 }
 

@@ -24,7 +24,7 @@ func (f fakeMedia) Upload(ctx context.Context, who social.Identity, file io.Read
 	return social.Media{ID: postID, Type: "image/png", Size: int64(len(b)), URL: string(b), Description: description}, f.write(ctx, who)
 }
 func (f fakeMedia) Get(ctx context.Context, who social.Identity, id string) (social.Media, error) {
-	return social.Media{ID: postID}, f.named(id).do(ctx, who, social.Cut{})
+	return social.Media{ID: postID}, f.named(id).do(ctx, who, social.PageRequest{})
 }
 func (f fakeMedia) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
 	return social.Media{ID: postID}, f.named(id).write(ctx, who)
@@ -40,7 +40,7 @@ func (f fakeMedia) Open(ctx context.Context, id string, preview bool) (media.Con
 	if preview {
 		content = "preview"
 	}
-	return media.Content{ReadSeekCloser: opened{strings.NewReader(content)}, ID: id, Type: "image/png"}, f.named(id).do(ctx, social.Identity{}, social.Cut{})
+	return media.Content{ReadSeekCloser: opened{strings.NewReader(content)}, ID: id, Type: "image/png"}, f.named(id).do(ctx, social.Identity{}, social.PageRequest{})
 }
 func (f fakeMedia) Inspect(ctx context.Context, id string, preview bool) (media.Content, error) {
 	return f.Open(ctx, id, preview)

@@ -15,9 +15,9 @@ import (
 // Moderation takes reports and the acts of moderators. It checks who's role.
 type Moderation interface {
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
-	Reports(ctx context.Context, who social.Identity, state string, cut social.Cut) (social.Page[social.Report], store.Coverage, error)
+	Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error)
 	Act(ctx context.Context, who social.Identity, in social.NewAction) (social.Action, error)
-	Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error)
+	Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error)
 	// File returns the id under which Media.Inspect opens media for a moderator.
 	File(ctx context.Context, who social.Identity, media string) (string, error)
 
@@ -34,7 +34,7 @@ type Moderation interface {
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)
 	AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error)
 	RemoveFilter(ctx context.Context, who social.Identity, id string) error
-	Invites(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Invite], store.Coverage, error)
+	Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error)
 	Invite(ctx context.Context, who social.Identity, in social.NewInvite) (social.Invite, error)
 	EndInvite(ctx context.Context, who social.Identity, code string) error
 }
@@ -76,7 +76,7 @@ func (a *api) reportRoutes() {
 		})
 	register(a, keeper, moderating("count-reports", http.MethodGet, "queue", "Count the open reports, up to 100"),
 		func(ctx context.Context, _ *struct{}) (*unreadReply, error) {
-			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.Cut{Limit: social.MaxUnread})
+			open, _, err := a.Moderation.Reports(ctx, viewer(ctx), social.ReportOpen, social.PageRequest{Limit: social.MaxUnread})
 			return &unreadReply{apitypes.Unread{Count: len(open.Items)}}, err
 		})
 	register(a, keeper, moderating("moderate", http.MethodPost, "actions", "Act on a post, account or report; the user is told the action and reason, but not the moderator"),

@@ -12,7 +12,7 @@ import (
 
 // Notifications manages notifications and channels.
 type Notifications interface {
-	List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error)
+	List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error)
 	Unread(ctx context.Context, who social.Identity) (int, error)
 	Read(ctx context.Context, who social.Identity, upTo string) error
 	Dismiss(ctx context.Context, who social.Identity, id string) error
@@ -21,7 +21,7 @@ type Notifications interface {
 	Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error)
 	Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error)
 	Prefer(ctx context.Context, who social.Identity, change social.NotificationPreferences) (social.NotificationPreferences, error)
-	History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error)
+	History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error)
 }
 
 // notificationKindEnum stands for social.NotificationKind in the OpenAPI document.

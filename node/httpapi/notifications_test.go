@@ -13,7 +13,7 @@ import (
 
 type fakeNotifications struct{ *world }
 
-func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error) {
+func (f fakeNotifications) List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	n := social.Notification[*social.Post]{
 		ID: postID, Kind: social.NotifyLike, Actors: []social.User{alice}, Count: 1, Post: &hello, CreatedAt: madeAt,
 	}
@@ -26,7 +26,7 @@ func (f fakeNotifications) List(ctx context.Context, who social.Identity, groupe
 	return p, f.do(ctx, who, cut)
 }
 func (f fakeNotifications) Unread(ctx context.Context, who social.Identity) (int, error) {
-	return 3, f.do(ctx, who, social.Cut{})
+	return 3, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeNotifications) Read(ctx context.Context, who social.Identity, upTo string) error {
 	return f.named(upTo).write(ctx, who)
@@ -38,13 +38,13 @@ func (f fakeNotifications) Clear(ctx context.Context, who social.Identity, group
 	return f.named(group).write(ctx, who)
 }
 func (f fakeNotifications) Markers(ctx context.Context, who social.Identity) (social.Markers, error) {
-	return social.Markers{Home: &social.Marker{LastReadID: postID}}, f.do(ctx, who, social.Cut{})
+	return social.Markers{Home: &social.Marker{LastReadID: postID}}, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeNotifications) Mark(ctx context.Context, who social.Identity, timeline, id string) (social.Marker, error) {
 	return social.Marker{LastReadID: id}, f.named(timeline).write(ctx, who)
 }
 func (f fakeNotifications) Preferences(ctx context.Context, who social.Identity) (social.NotificationPreferences, error) {
-	return social.NotificationPreferences{Like: social.NotifyAll}, f.do(ctx, who, social.Cut{})
+	return social.NotificationPreferences{Like: social.NotifyAll}, f.do(ctx, who, social.PageRequest{})
 }
 func (f fakeNotifications) Prefer(ctx context.Context, who social.Identity, change social.NotificationPreferences) (social.NotificationPreferences, error) {
 	return change, f.write(ctx, who)
@@ -53,7 +53,7 @@ func (f fakeNotifications) Publish(ctx context.Context, who social.Identity, in 
 	m := social.ChannelMessage{ID: postID, Channel: in.Channel, Author: who.User, Message: in.Message + in.Key, CreatedAt: madeAt}
 	return m, f.write(ctx, who)
 }
-func (f fakeNotifications) History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error) {
+func (f fakeNotifications) History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
 	return social.Page[social.ChannelMessage]{Next: "more"}, f.named(channel).do(ctx, viewer, cut)
 }
 

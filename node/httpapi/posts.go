@@ -195,7 +195,7 @@ type SavedInput struct {
 }
 
 // saved returns the handler of a list of likes or bookmarks. byPost lists them by the time of the post.
-func (a *api) saved(mark social.MarkKind, byPost func(context.Context, social.Identity, social.Cut) (social.Page[*social.Post], error)) func(context.Context, *SavedInput) (*rawReply, error) {
+func (a *api) saved(mark social.MarkKind, byPost func(context.Context, social.Identity, social.PageRequest) (social.Page[*social.Post], error)) func(context.Context, *SavedInput) (*rawReply, error) {
 	return func(ctx context.Context, in *SavedInput) (*rawReply, error) {
 		if in.Sort == "saved" {
 			return a.pageOfPosts(a.Posts.Saved(ctx, viewer(ctx), mark, "", in.cut()))
@@ -242,7 +242,7 @@ func (a *api) mark(method, name, summary string, act func(ctx context.Context, w
 }
 
 // markers registers a list of the accounts that liked or reposted a post.
-func (a *api) markers(name, summary string, list func(context.Context, social.Identity, string, social.Cut) (social.Page[social.User], error)) {
+func (a *api) markers(name, summary string, list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) {
 	register(a, visitor, huma.Operation{
 		OperationID: "list-" + name, Method: http.MethodGet, Path: "/v1/posts/{id}/" + name, Tags: []string{"posts"},
 		Summary: summary, Description: onReposts,

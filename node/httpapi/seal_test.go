@@ -81,7 +81,7 @@ func TestTheCursorOfEveryListTellsNothingAndIsGoodForThatListAlone(t *testing.T)
 			if !strings.HasPrefix(cursor, "1.") || url.QueryEscape(cursor) != cursor {
 				t.Errorf("%s gives the cursor %s", op, cursor)
 			}
-			w.cut = social.Cut{}
+			w.cut = social.PageRequest{}
 			if rec := read(other, pathOf(op), cursor); rec.Code != 200 || !slices.Contains([]string{"more", "n.1", `n"1`, `p"1`}, w.cut.Cursor) {
 				t.Errorf("%s: with its cursor another node answers %d, and looks behind %q", op, rec.Code, w.cut.Cursor)
 			}

@@ -16,9 +16,9 @@ import (
 
 // Search searches posts, users and hashtags, and returns how many partitions answered.
 type Search interface {
-	Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[search.Finding], store.Coverage, error)
-	Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.User], store.Coverage, error)
-	Tags(ctx context.Context, in social.Search, cut social.Cut) (social.Page[social.TagFinding], store.Coverage, error)
+	Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[search.Finding], store.Coverage, error)
+	Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error)
+	Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error)
 }
 
 const searchHelp = "Posts: words match in any grammatical form, ignoring case and accents. With up to four words, all must match; with more, at least " +
@@ -80,7 +80,7 @@ func (a *api) search(ctx context.Context, in *SearchInput) (*rawReply, error) {
 		return found(in.Type, p, shards, err)
 	default:
 		p, shards, err := a.Search.Posts(ctx, viewer(ctx), s, in.cut())
-		encoded := social.Page[social.Finding]{Items: make([]social.Finding, len(p.Items)), Next: p.Next, Prev: p.Prev}
+		encoded := social.Page[social.SearchHit]{Items: make([]social.SearchHit, len(p.Items)), Next: p.Next, Prev: p.Prev}
 		for i := 0; i < len(p.Items) && err == nil; i++ {
 			encoded.Items[i].Highlight = p.Items[i].Highlight
 			encoded.Items[i].Post, err = a.Encoder.encode(p.Items[i].Post)

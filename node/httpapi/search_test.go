@@ -19,18 +19,18 @@ type fakeSearch struct{ *world }
 
 var shards = store.Coverage{Asked: 256, Answered: 250}
 
-func (f fakeSearch) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[search.Finding], store.Coverage, error) {
+func (f fakeSearch) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[search.Finding], store.Coverage, error) {
 	f.search = in
 	found := search.Finding{Post: &hello, Highlight: "<mark>hello</mark> &lt;b&gt;"}
 	return social.Page[search.Finding]{Items: []search.Finding{found}, Next: "more"}, shards, f.do(ctx, viewer, cut)
 }
 
-func (f fakeSearch) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.User], store.Coverage, error) {
+func (f fakeSearch) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	f.search = in
 	return social.Page[social.User]{Items: []social.User{alice}, Next: "more"}, shards, f.do(ctx, viewer, cut)
 }
 
-func (f fakeSearch) Tags(ctx context.Context, in social.Search, cut social.Cut) (social.Page[social.TagFinding], store.Coverage, error) {
+func (f fakeSearch) Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
 	f.search = in
 	return social.Page[social.TagFinding]{}, shards, f.do(ctx, social.Identity{}, cut)
 }
@@ -52,7 +52,7 @@ func TestASearchTakesItsFiltersFromTheURLAndGivesAPageByType(t *testing.T) {
 		t.Errorf("posts %+v", posts)
 	}
 	want := social.Search{Query: `"a b" -c`, Type: social.SearchPosts, Order: social.NewestFirst, Author: "@ada", Tag: "x", Language: "en", Since: since}
-	if w.search != want || w.cut != (social.Cut{Cursor: "here", Limit: 7}) || w.who.User != aliceID {
+	if w.search != want || w.cut != (social.PageRequest{Cursor: "here", Limit: 7}) || w.who.User != aliceID {
 		t.Errorf("asked for %+v, %+v by %+v", w.search, w.cut, w.who)
 	}
 	if rec := send(a, "GET", "/v1/search?type=users&q=al", ""); !strings.Contains(rec.Body.String(), `{"type":"users","items":[{"id":"`+aliceID) {

@@ -15,7 +15,7 @@ type fakeTrends struct{ *world }
 
 func (f fakeTrends) Tags(ctx context.Context, limit int) ([]social.TrendingTag, store.Coverage, error) {
 	return []social.TrendingTag{{Tag: "grape", Posts: 4, Authors: 3, Usual: 0.5, Score: 2.5}}, shards,
-		f.do(ctx, social.Identity{}, social.Cut{Limit: limit})
+		f.do(ctx, social.Identity{}, social.PageRequest{Limit: limit})
 }
 
 func TestTrendsTakeALimitAndSayHowCompleteTheyAre(t *testing.T) {

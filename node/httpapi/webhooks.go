@@ -13,13 +13,13 @@ import (
 type Webhooks interface {
 	Create(ctx context.Context, who social.Identity, in social.NewWebhook) (social.Webhook, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Webhook, error)
-	List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Webhook], error)
+	List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Webhook], error)
 	Update(ctx context.Context, who social.Identity, id string, patch social.WebhookPatch) (social.Webhook, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 	Rotate(ctx context.Context, who social.Identity, id, key string) (social.Webhook, error)
 	Test(ctx context.Context, who social.Identity, id, key string) (social.WebhookDelivery, error)
 	// Deliveries lists the deliveries in a state, or all if state is empty.
-	Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.Cut) (social.Page[social.WebhookDelivery], error)
+	Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error)
 	Redeliver(ctx context.Context, who social.Identity, id, delivery string) (social.WebhookDelivery, error)
 }
 

@@ -16,9 +16,9 @@ func (f fakeWebhooks) Create(ctx context.Context, who social.Identity, _ social.
 	return someWebhook, f.write(ctx, who)
 }
 func (f fakeWebhooks) Get(ctx context.Context, who social.Identity, id string) (social.Webhook, error) {
-	return someWebhook, f.named(id).do(ctx, who, social.Cut{})
+	return someWebhook, f.named(id).do(ctx, who, social.PageRequest{})
 }
-func (f fakeWebhooks) List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Webhook], error) {
+func (f fakeWebhooks) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Webhook], error) {
 	return social.Page[social.Webhook]{Items: []social.Webhook{someWebhook}, Next: "more"}, f.do(ctx, who, cut)
 }
 func (f fakeWebhooks) Update(ctx context.Context, who social.Identity, id string, _ social.WebhookPatch) (social.Webhook, error) {
@@ -33,7 +33,7 @@ func (f fakeWebhooks) Rotate(ctx context.Context, who social.Identity, id, _ str
 func (f fakeWebhooks) Test(ctx context.Context, who social.Identity, id, _ string) (social.WebhookDelivery, error) {
 	return someDelivery, f.named(id).write(ctx, who)
 }
-func (f fakeWebhooks) Deliveries(ctx context.Context, who social.Identity, id string, _ social.DeliveryState, cut social.Cut) (social.Page[social.WebhookDelivery], error) {
+func (f fakeWebhooks) Deliveries(ctx context.Context, who social.Identity, id string, _ social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error) {
 	return social.Page[social.WebhookDelivery]{Items: []social.WebhookDelivery{}, Next: "more"}, f.named(id).do(ctx, who, cut)
 }
 func (f fakeWebhooks) Redeliver(ctx context.Context, who social.Identity, id, delivery string) (social.WebhookDelivery, error) {

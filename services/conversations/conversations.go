@@ -49,7 +49,7 @@ var unmuted = social.PostFilter{Unmuted: true, Context: social.InThread}
 
 // List lists who's conversations, those with the newest posts first. It finds them among
 // the newest social.MaxDirect direct posts of who.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[shown], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[shown], error) {
 	page := social.Page[shown]{Items: []shown{}}
 	if who.Anonymous() {
 		return page, anonymous()
@@ -206,7 +206,7 @@ func others(user string, people []string) []string {
 
 // Posts lists the posts of one of who's conversations, newest first, as the JSON of
 // social.Post.
-func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	if _, err := s.newest(ctx, who, id); err != nil {
 		return social.Page[*social.Post]{Items: []*social.Post{}}, err
 	}

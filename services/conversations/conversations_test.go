@@ -79,7 +79,7 @@ func (w *world) say(who social.Identity, text string, to ...string) (post, conve
 func (w *world) has(who social.Identity, want ...string) {
 	w.t.Helper()
 	var got []string
-	for cut, more := (social.Cut{Limit: 1}), true; more; more = cut.Cursor != "" {
+	for cut, more := (social.PageRequest{Limit: 1}), true; more; more = cut.Cursor != "" {
 		page := sure(w.List(w.ctx, who, cut))
 		for _, c := range page.Items {
 			var names []string
@@ -119,8 +119,8 @@ func TestAConversationIsFoundBehindManyPostsOfAnother(t *testing.T) {
 			w.say(w.eve, "chatter", "@ann")
 		}
 		w.has(w.ann, "eve: chatter *", "bob: old 2 *")
-		first := sure(w.Posts(w.ctx, w.ann, old, social.Cut{Limit: 2}))
-		second := sure(w.Posts(w.ctx, w.ann, old, social.Cut{Limit: 2, Cursor: first.Next}))
+		first := sure(w.Posts(w.ctx, w.ann, old, social.PageRequest{Limit: 2}))
+		second := sure(w.Posts(w.ctx, w.ann, old, social.PageRequest{Limit: 2, Cursor: first.Next}))
 		var texts []string
 		for _, p := range append(first.Items, second.Items...) {
 			texts = append(texts, p.Text)
@@ -168,7 +168,7 @@ func TestTheConversationOfOthersIsLikeOneThatNeverWas(t *testing.T) {
 		_, id := w.say(w.ann, "about @eve", "@bob")
 		w.has(w.eve)
 		for who, want := range map[social.Identity]social.Kind{w.eve: social.NotFound, {}: social.Unauthenticated} {
-			_, err := w.Posts(w.ctx, who, id, social.Cut{})
+			_, err := w.Posts(w.ctx, who, id, social.PageRequest{})
 			if marked := w.Read(w.ctx, who, id, ""); social.KindOf(err) != want || social.KindOf(marked) != want {
 				w.t.Errorf("reading is %v and marking %v, want kind %d", err, marked, want)
 			}

@@ -21,7 +21,7 @@ func (w *world) conversations() *conversations.Service {
 // unread, newest first. It reads them in pages of two.
 func (w *world) talks(who social.Identity) (all []string) {
 	w.t.Helper()
-	for cut := (social.Cut{Limit: 2}); ; {
+	for cut := (social.PageRequest{Limit: 2}); ; {
 		page, err := w.conversations().List(w.t.Context(), who, cut)
 		w.must(err)
 		for _, c := range page.Items {
@@ -80,7 +80,7 @@ func TestAConversationIsReadUpToAPostOnAllDevices(t *testing.T) {
 		ctx, talks := w.t.Context(), w.conversations()
 		first, second := w.direct(ann, "one @bob", ""), w.direct(ann, "two @bob", "")
 		id := schema.ConversationID(ann.User, []string{bob.User})
-		page, err := talks.Posts(ctx, bob, id, social.Cut{Limit: 1})
+		page, err := talks.Posts(ctx, bob, id, social.PageRequest{Limit: 1})
 		if err != nil || len(page.Items) != 1 || page.Items[0].ID != second || page.Next == "" {
 			t.Errorf("the newest page is %v, %v", page.Items, err)
 		}
@@ -97,7 +97,7 @@ func TestAConversationIsReadUpToAPostOnAllDevices(t *testing.T) {
 		w.direct(ann, "three @bob", "")
 		wantIDs(t, "with a new post", w.talks(bob), []string{"ann: three @bob *"})
 		for _, who := range []social.Identity{w.signUp("eve"), {}} {
-			if _, err := talks.Posts(ctx, who, id, social.Cut{}); social.KindOf(err) != social.NotFound && who.User != "" {
+			if _, err := talks.Posts(ctx, who, id, social.PageRequest{}); social.KindOf(err) != social.NotFound && who.User != "" {
 				t.Errorf("a stranger gets %v", err)
 			}
 			if err := talks.Read(ctx, who, id, ""); err == nil {

@@ -288,7 +288,7 @@ func (a *acts) lists(viewer social.Identity) {
 	a.t.Helper()
 	ctx, me := a.t.Context(), viewer.User
 	type page = social.Page[*social.Post]
-	type lister = func(f social.PostFilter, cut social.Cut) (page, error)
+	type lister = func(f social.PostFilter, cut social.PageRequest) (page, error)
 	check := func(what string, get lister, rule func(social.Post) bool) {
 		replies := true
 		for _, f := range []social.PostFilter{{}, {Tag: "tag1"}, {Author: "@p1"}, {Replies: &replies}} {
@@ -300,18 +300,18 @@ func (a *acts) lists(viewer social.Identity) {
 				return rule(p) && (f.Tag == "" || slices.Contains(subject.Tags, f.Tag)) &&
 					(f.Author == "" || p.Author == a.n.people[1].User) && (f.Replies == nil || a.n.parent(me, p) != "")
 			})
-			a.bothWays(fmt.Sprintf("%s of %.6s with %+v", what, me, f), func(cut social.Cut) (page, error) { return get(f, cut) }, want)
+			a.bothWays(fmt.Sprintf("%s of %.6s with %+v", what, me, f), func(cut social.PageRequest) (page, error) { return get(f, cut) }, want)
 		}
 	}
-	check("public", func(f social.PostFilter, cut social.Cut) (page, error) {
+	check("public", func(f social.PostFilter, cut social.PageRequest) (page, error) {
 		p, _, err := a.timelines.Public(ctx, viewer, f, cut)
 		return p, err
 	}, func(p social.Post) bool { return written(p) && p.Visibility == social.Public })
-	check("author", func(f social.PostFilter, cut social.Cut) (page, error) {
+	check("author", func(f social.PostFilter, cut social.PageRequest) (page, error) {
 		f.Author = ""
 		return a.posts.ByAuthor(ctx, viewer, "@p1", f, cut)
 	}, func(p social.Post) bool { return p.Author == a.n.people[1].User })
-	check("tag", func(f social.PostFilter, cut social.Cut) (page, error) {
+	check("tag", func(f social.PostFilter, cut social.PageRequest) (page, error) {
 		f.Tag = ""
 		return a.timelines.Tagged(ctx, viewer, "TAG1", f, cut)
 	}, func(p social.Post) bool {
@@ -321,18 +321,18 @@ func (a *acts) lists(viewer social.Identity) {
 		return
 	}
 	homes := a.n.home(me)
-	check("home", func(f social.PostFilter, cut social.Cut) (page, error) {
+	check("home", func(f social.PostFilter, cut social.PageRequest) (page, error) {
 		return a.timelines.Home(ctx, viewer, f, cut)
 	}, func(p social.Post) bool { return slices.Contains(homes, p.ID) })
-	check("mentions", func(f social.PostFilter, cut social.Cut) (page, error) {
+	check("mentions", func(f social.PostFilter, cut social.PageRequest) (page, error) {
 		return a.timelines.Mentions(ctx, viewer, f, cut)
 	}, func(p social.Post) bool { return p.Author != me && slices.Contains(p.Mentions, me) })
 }
 
 // bothWays reads a list forwards by next and backwards by prev.
-func (a *acts) bothWays(what string, get func(social.Cut) (social.Page[*social.Post], error), want []string) {
+func (a *acts) bothWays(what string, get func(social.PageRequest) (social.Page[*social.Post], error), want []string) {
 	a.t.Helper()
-	cut := social.Cut{Limit: 1 + a.random.IntN(30)}
+	cut := social.PageRequest{Limit: 1 + a.random.IntN(30)}
 	var down, up, lowest []string
 	for {
 		p, err := get(cut)
@@ -391,7 +391,7 @@ func (a *acts) compareOne(viewer social.Identity, id string, p social.Post) {
 		a.t.Errorf("%s is liked by its viewer: %t", id, got.Viewer.Liked)
 	}
 	var below []string
-	for cut := (social.Cut{Limit: 1 + a.random.IntN(10)}); ; {
+	for cut := (social.PageRequest{Limit: 1 + a.random.IntN(10)}); ; {
 		thread, err := a.posts.Thread(a.t.Context(), viewer, id, cut)
 		a.must(err)
 		below = append(below, a.ids(thread.Descendants)...)
@@ -400,7 +400,7 @@ func (a *acts) compareOne(viewer social.Identity, id string, p social.Post) {
 		}
 	}
 	wantIDs(a.t, "thread of "+id, below, a.n.below(viewer.User, id))
-	history, err := a.posts.History(a.t.Context(), viewer, id, social.Cut{Limit: social.MaxPage})
+	history, err := a.posts.History(a.t.Context(), viewer, id, social.PageRequest{Limit: social.MaxPage})
 	a.must(err)
 	texts := slices.Clone(a.n.texts[id])
 	slices.Reverse(texts)

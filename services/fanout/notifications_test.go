@@ -22,7 +22,7 @@ func (w *world) notify() *notify.Service {
 // count if it differs from the number of names, and * if unread.
 func (w *world) told(who social.Identity, grouped bool) []string {
 	w.t.Helper()
-	page, err := w.notify().List(w.t.Context(), who, grouped, social.Cut{Limit: social.MaxPage})
+	page, err := w.notify().List(w.t.Context(), who, grouped, social.PageRequest{Limit: social.MaxPage})
 	w.must(err)
 	var all []string
 	for _, n := range page.Items {
@@ -266,7 +266,7 @@ func TestWhatIsDoneAgainIsToldAnewOnce(t *testing.T) {
 		time.Sleep(time.Second)
 		w.follow(bob, ann) // wakes the worker
 		w.wantTold(ann, "liked again", "follow by bob*", "like by bob*")
-		page, err := w.notify().List(w.t.Context(), ann, false, social.Cut{})
+		page, err := w.notify().List(w.t.Context(), ann, false, social.PageRequest{})
 		w.must(err)
 		if page.Items[1].ID <= before[0] {
 			t.Error("the second like is told as the first")
@@ -286,7 +286,7 @@ func TestAnInboxKeepsTheNewest(t *testing.T) {
 		if n := len(w.rowsOf(schema.FamilyNotification, ann)); n < social.MaxNotifications || n > social.MaxNotifications+400 {
 			t.Errorf("%d rows are kept", n)
 		}
-		page, err := w.notify().List(w.t.Context(), ann, true, social.Cut{Limit: 1})
+		page, err := w.notify().List(w.t.Context(), ann, true, social.PageRequest{Limit: 1})
 		w.must(err)
 		if len(page.Items) != 1 {
 			t.Errorf("%+v", page)
@@ -352,7 +352,7 @@ func TestAMessageIsInItsChannelAndTheOldestGo(t *testing.T) {
 		}
 		last := say(bob, "last")
 		synctest.Wait()
-		page, err := w.notify().History(w.t.Context(), ann, "news", social.Cut{Limit: 2})
+		page, err := w.notify().History(w.t.Context(), ann, "news", social.PageRequest{Limit: 2})
 		w.must(err)
 		if len(page.Items) != 2 || page.Items[0].ID != last || page.Items[0].Author != bob.User || page.Items[0].Channel != "news" {
 			t.Errorf("the newest are %+v", page.Items)

@@ -204,7 +204,7 @@ func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
 		under := w.post(ann, social.NewPost{Text: "@bob", ReplyTo: line, Visibility: social.Direct})
 		synctest.Wait()
 		replies := func(reader social.Identity) (count int, below []string) {
-			thread, err := w.posts.Thread(t.Context(), reader, id, social.Cut{Limit: 10})
+			thread, err := w.posts.Thread(t.Context(), reader, id, social.PageRequest{Limit: 10})
 			w.must(err)
 			for _, p := range thread.Descendants {
 				below = append(below, p.ID)

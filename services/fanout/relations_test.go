@@ -121,10 +121,10 @@ func (w *world) do(what string, e edge) error {
 }
 
 // ids reads a list to its end.
-func (w *world) ids(list func(social.Cut) (social.Page[social.User], error)) []string {
+func (w *world) ids(list func(social.PageRequest) (social.Page[social.User], error)) []string {
 	w.t.Helper()
 	ids := []string{}
-	for cut := (social.Cut{Limit: 3}); ; {
+	for cut := (social.PageRequest{Limit: 3}); ; {
 		page, err := list(cut)
 		w.must(err)
 		for _, u := range page.Items {
@@ -140,14 +140,16 @@ func (w *world) ids(list func(social.Cut) (social.Page[social.User], error)) []s
 func (w *world) compare(n *network, id string) {
 	w.t.Helper()
 	who, ctx := social.Identity{User: id}, w.t.Context()
-	public := func(list func(context.Context, string, social.Cut) (social.Page[social.User], error)) []string {
-		return w.ids(func(c social.Cut) (social.Page[social.User], error) { return list(ctx, id, c) })
+	public := func(list func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) []string {
+		return w.ids(func(c social.PageRequest) (social.Page[social.User], error) { return list(ctx, id, c) })
 	}
 	requests := func(d social.RequestDirection) []string {
-		return w.ids(func(c social.Cut) (social.Page[social.User], error) { return w.graph.Requests(ctx, who, id, d, c) })
+		return w.ids(func(c social.PageRequest) (social.Page[social.User], error) {
+			return w.graph.Requests(ctx, who, id, d, c)
+		})
 	}
-	own := func(list func(context.Context, social.Identity, string, social.Cut) (social.Page[social.User], error)) []string {
-		return w.ids(func(c social.Cut) (social.Page[social.User], error) { return list(ctx, who, id, c) })
+	own := func(list func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) []string {
+		return w.ids(func(c social.PageRequest) (social.Page[social.User], error) { return list(ctx, who, id, c) })
 	}
 	open := func(e edge) bool { return !n.agreed[e.back()] }
 	for what, lists := range map[string][2][]string{

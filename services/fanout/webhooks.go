@@ -93,7 +93,7 @@ func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Au
 	if _, repost := row.Field(schema.FieldRepostOf); err != nil || imported || repost {
 		return err
 	}
-	return d.hookPost(ctx, social.PostMade, id, social.Post{ID: id, Author: author, Visibility: a.Visibility})
+	return d.hookPost(ctx, social.PostCreated, id, social.Post{ID: id, Author: author, Visibility: a.Visibility})
 }
 
 // hookGone tells webhooks that a post was deleted. Row is the one that lists it for its

@@ -154,7 +154,7 @@ func TestOperatorsGetThePublicEventsOfAllAccounts(t *testing.T) {
 		operators := social.Identity{User: social.Operators}
 		w.post(ann, social.NewPost{Text: "before"})
 		synctest.Wait()
-		id := w.hook(operators, "like", social.PostMade, social.PostEdited, social.PostRemoved)
+		id := w.hook(operators, "like", social.PostCreated, social.PostEdited, social.PostRemoved)
 		synctest.Wait()
 		post := w.post(ann, social.NewPost{Text: "hello"})
 		hidden := w.post(ann, social.NewPost{Text: "hello", Visibility: social.Followers})
@@ -169,7 +169,7 @@ func TestOperatorsGetThePublicEventsOfAllAccounts(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			w.must(w.posts.Delete(w.t.Context(), ann, p))
 		}
-		wantIDs(t, "the operators'", w.sent(operators, id), []string{social.PostMade, "like", social.PostEdited, social.PostRemoved})
+		wantIDs(t, "the operators'", w.sent(operators, id), []string{social.PostCreated, "like", social.PostEdited, social.PostRemoved})
 	})
 }
 

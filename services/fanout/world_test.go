@@ -103,7 +103,7 @@ func (w *world) rowsOf(f store.Family, who social.Identity) []string {
 // shown returns the ids on the first page of a home timeline, newest first.
 func (w *world) shown(who social.Identity) []string {
 	w.t.Helper()
-	page, err := w.timelines.Home(w.t.Context(), who, social.PostFilter{}, social.Cut{})
+	page, err := w.timelines.Home(w.t.Context(), who, social.PostFilter{}, social.PageRequest{})
 	w.must(err)
 	var ids []string
 	for _, p := range page.Items {

@@ -234,7 +234,7 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 	})
 	for _, from := range []int{0, n / 2, n - 150} {
 		reads("two pages of followers", 2, func() {
-			cut := social.Cut{Cursor: f.ids[from], Limit: 100}
+			cut := social.PageRequest{Cursor: f.ids[from], Limit: 100}
 			for at := from + 1; at <= n && at < from+200; at += 100 {
 				page, err := s.Followers(t.Context(), hub, cut)
 				if err != nil || len(page.Items) != min(100, n-at+1) || page.Items[0].ID != f.ids[at] {
@@ -246,7 +246,7 @@ func TestAnAccountWith100000FollowersIsListedAndCountedInBoundedReads(t *testing
 	}
 	f.put(t, schema.Follower(ten[0], ten[1]))
 	reads("mutuals with an account that has one follower", 8, func() {
-		page, err := s.Mutuals(t.Context(), hub, ten[0], social.Cut{})
+		page, err := s.Mutuals(t.Context(), hub, ten[0], social.PageRequest{})
 		if err != nil || len(page.Items) != 1 || page.Items[0].ID != ten[1] {
 			t.Errorf("%+v, %v", page, err)
 		}

@@ -13,7 +13,7 @@ import (
 // whether somebody follows, so the decision holds from the reply on.
 
 // FollowRequests lists who asks to follow the user of a ref, who must be who.
-func (s *Service) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyApplicant}})
 }
 

@@ -15,30 +15,30 @@ import (
 // asks otherwise.
 
 // Following lists the accounts that the user of a ref follows.
-func (s *Service) Following(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.of(ctx, ref, cut, relation{families: []store.Family{schema.FamilyFollowing}})
 }
 
 // Followers lists the followers of the user of a ref.
-func (s *Service) Followers(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.of(ctx, ref, cut, relation{families: []store.Family{schema.FamilyFollower}})
 }
 
 // Friends lists the friends of the user of a ref, each once: mutual follows and mutual
 // agreements.
-func (s *Service) Friends(ctx context.Context, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.of(ctx, ref, cut, friends)
 }
 
 // Agreed lists the accounts with which the user of a ref, who must be who, has agreed to
 // be friends: actual friends and open requests.
-func (s *Service) Agreed(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Agreed(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyAgreed}})
 }
 
 // Requests lists the open friend requests that the user of a ref, who must be who, has
 // received or sent.
-func (s *Service) Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error) {
 	switch d {
 	case social.Incoming:
 		return s.private(ctx, who, ref, cut, lacking(schema.FamilyAsked, schema.Agreed))
@@ -49,18 +49,18 @@ func (s *Service) Requests(ctx context.Context, who social.Identity, ref string,
 }
 
 // Blocks lists the accounts that the user of a ref, who must be who, blocks.
-func (s *Service) Blocks(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyBlock}})
 }
 
 // Mutes lists the accounts that the user of a ref, who must be who, mutes.
-func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyMute}})
 }
 
 // Mutuals lists the accounts that follow both the user of a ref and another. It scans the
 // followers of the one with fewer.
-func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	none := social.Page[social.User]{Items: []social.User{}}
 	if _, err := schema.Verify(cut); err != nil {
 		return none, err
@@ -90,7 +90,7 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Cut
 
 // Familiar lists the accounts that who follows and that follow another user, given by id. It
 // is empty if that user blocks who.
-func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	if blocked, err := s.isBlockedBy(ctx, who.User, other); err != nil || blocked {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
@@ -129,7 +129,7 @@ func lacking(f store.Family, answer func(user, other string) store.Key) relation
 }
 
 // of lists a relation of the user of a ref.
-func (s *Service) of(ctx context.Context, ref string, cut social.Cut, r relation) (social.Page[social.User], error) {
+func (s *Service) of(ctx context.Context, ref string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
 	if _, err := schema.Verify(cut); err != nil {
 		return social.Page[social.User]{}, err
 	}
@@ -141,7 +141,7 @@ func (s *Service) of(ctx context.Context, ref string, cut social.Cut, r relation
 }
 
 // private lists a relation that only the user may see.
-func (s *Service) private(ctx context.Context, who social.Identity, ref string, cut social.Cut, r relation) (social.Page[social.User], error) {
+func (s *Service) private(ctx context.Context, who social.Identity, ref string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
 	user, err := s.own(ctx, who, ref)
 	if err != nil {
 		return social.Page[social.User]{}, err
@@ -149,7 +149,7 @@ func (s *Service) private(ctx context.Context, who social.Identity, ref string, 
 	return s.list(ctx, user, cut, r)
 }
 
-func (s *Service) list(ctx context.Context, user string, cut social.Cut, r relation) (social.Page[social.User], error) {
+func (s *Service) list(ctx context.Context, user string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
 	return schema.Timeline[social.User]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			return s.candidates(ctx, user, r, after, older, limit)

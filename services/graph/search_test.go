@@ -132,7 +132,7 @@ func TestSuggestionsAreFriendsOfFriendsMostInCommonFirst(t *testing.T) {
 			}
 			for _, limit := range []int{1, 7, 100} {
 				got := []string{}
-				for cut := (social.Cut{Limit: limit}); ; {
+				for cut := (social.PageRequest{Limit: limit}); ; {
 					page, err := f.Suggestions(t.Context(), viewer, "@"+user, cut)
 					if err != nil {
 						t.Fatal(err)
@@ -167,7 +167,7 @@ func TestMutualsFollowBoth(t *testing.T) {
 			}
 		}
 		var got []string
-		for cut := (social.Cut{Limit: 2}); ; {
+		for cut := (social.PageRequest{Limit: 2}); ; {
 			page, err := f.Mutuals(t.Context(), pair[0], pair[1], cut)
 			if err != nil {
 				t.Fatal(err)
@@ -189,7 +189,7 @@ func TestACursorThatNoPageGaveIsRefused(t *testing.T) {
 	t.Parallel()
 	f := newFixture(2)
 	for _, cursor := range []string{"x", "-", "1-", "1-x", "-" + f.ids[0], f.ids[0], "999999999999999999999-" + f.ids[0]} {
-		_, err := f.Suggestions(t.Context(), as(f.ids[0]), f.ids[0], social.Cut{Cursor: cursor})
+		_, err := f.Suggestions(t.Context(), as(f.ids[0]), f.ids[0], social.PageRequest{Cursor: cursor})
 		wantKind(t, cursor, err, social.Invalid)
 	}
 }

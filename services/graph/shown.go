@@ -12,16 +12,16 @@ import (
 
 // FollowingFor is Following as a viewer sees it. The list is empty if the user blocks the viewer.
 // Unless it is the viewer's own, it leaves out accounts that the viewer blocks, mutes or is blocked by.
-func (s *Service) FollowingFor(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) FollowingFor(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.listFor(ctx, viewer, ref, cut, schema.FamilyFollowing)
 }
 
 // FollowersFor is Followers as a viewer sees it, by the rules of FollowingFor.
-func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) FollowersFor(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.listFor(ctx, viewer, ref, cut, schema.FamilyFollower)
 }
 
-func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, cut social.Cut, family store.Family) (social.Page[social.User], error) {
+func (s *Service) listFor(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest, family store.Family) (social.Page[social.User], error) {
 	none, r := social.Page[social.User]{Items: []social.User{}}, relation{families: []store.Family{family}}
 	if _, err := schema.Verify(cut); err != nil {
 		return none, err

@@ -45,7 +45,7 @@ func (c candidate) before(o candidate) int {
 // followed by the user do, those with the most such followers first, and no silenced ones. Accounts that the
 // user blocks, is blocked by or mutes are left out only if the viewer is the user, since
 // others must not learn of them.
-func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.Cut) (social.Page[social.Suggestion], error) {
+func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
 	after, err := parseRank(cut.Cursor)
 	if err != nil {

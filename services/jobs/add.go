@@ -267,7 +267,7 @@ func (s *Service) check(who social.Identity, in *social.NewJob) error {
 		return err
 	}
 	if in.MaxAttempts == 0 {
-		in.MaxAttempts = social.UsualAttempts
+		in.MaxAttempts = social.DefaultJobAttempts
 	}
 	if err := checkJSON("payload", in.Payload, social.MaxJobPayload); err != nil {
 		return err

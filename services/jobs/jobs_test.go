@@ -103,7 +103,7 @@ func TestAFailedJobWaitsLongerEachTimeAndEndsAmongTheDeadFromWhereItIsSentAgain(
 			_, err := w.service.Fail(t.Context(), w.who, j.ID, got[0].Lease, "no luck", nil)
 			w.must(err)
 		}
-		dead, err := w.service.List(t.Context(), w.who, "q", social.JobDead, social.Cut{})
+		dead, err := w.service.List(t.Context(), w.who, "q", social.JobDead, social.PageRequest{})
 		if err != nil || len(dead.Items) != 1 || dead.Items[0].Error != "no luck" || dead.Items[0].Attempts != 4 {
 			t.Fatalf("the dead are %+v, %v", dead, err)
 		}
@@ -236,7 +236,7 @@ func TestAJobThatMovedOnIsNotListed(t *testing.T) {
 		_, err := w.service.Complete(t.Context(), w.who, leased[0].ID, leased[0].Lease, nil)
 		w.must(err)
 		for state, want := range map[social.JobState]int{social.JobWaiting: 20, social.JobLeased: 9, social.JobDone: 1, social.JobDead: 0} {
-			n, cut := 0, social.Cut{Limit: 7}
+			n, cut := 0, social.PageRequest{Limit: 7}
 			for {
 				page, err := w.service.List(t.Context(), w.who, "q", state, cut)
 				w.must(err)
@@ -279,7 +279,7 @@ func TestEndedJobsGoAfterTheStatedTime(t *testing.T) {
 		for _, c := range []struct {
 			after time.Duration
 			rows  int
-		}{{social.DoneJobs - time.Hour, 4}, {2 * time.Hour, 2}, {social.DeadJobs, 0}} {
+		}{{social.DoneJobRetention - time.Hour, 4}, {2 * time.Hour, 2}, {social.DeadJobRetention, 0}} {
 			w.pass(c.after)
 			if n := left(); n != c.rows {
 				t.Errorf("%s later there are %d rows, want %d", c.after, n, c.rows)

@@ -16,7 +16,7 @@ const readJobs = 8
 
 // List lists the jobs of one state in a queue of who: waiting ones in the order in which they
 // will be leased, ended ones latest first.
-func (s *Service) List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.Cut) (social.Page[social.Job], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, queue string, state social.JobState, cut social.PageRequest) (social.Page[social.Job], error) {
 	page := social.Page[social.Job]{Items: []social.Job{}}
 	if err := checkQueue(who, queue); err != nil {
 		return page, err
@@ -57,7 +57,7 @@ func isCursor(user, queue string, state social.JobState, text string) bool {
 }
 
 // places returns a page of the places of one state, and the cursor of the next page, if any.
-func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, cut social.Cut) (_ []store.Entry, next string, _ error) {
+func (s *Service) places(ctx context.Context, user, queue string, state social.JobState, cut social.PageRequest) (_ []store.Entry, next string, _ error) {
 	if !isCursor(user, queue, state, cut.Cursor) {
 		return nil, "", social.InvalidField("cursor", "is not a valid cursor for this list")
 	}
@@ -125,7 +125,7 @@ func (s *Service) Queues(ctx context.Context, who social.Identity) ([]social.Que
 		for _, state := range states {
 			most := social.MaxFinishedJobs
 			if state == social.JobWaiting {
-				most = social.CountedJobs
+				most = social.MaxCountedJobs
 			}
 			ranges = append(ranges, schema.JobPlaces(who.User, name, state, "", false, most))
 		}

@@ -81,7 +81,7 @@ func (s *Service) RetryDead(ctx context.Context, who social.Identity, queue, cur
 	}
 	began, now := s.cfg.Now(), s.now(ctx, who)
 	for done.Next = cursor; ; {
-		places, next, err := s.places(ctx, who.User, queue, social.JobDead, social.Cut{Cursor: done.Next, Limit: retryChunk})
+		places, next, err := s.places(ctx, who.User, queue, social.JobDead, social.PageRequest{Cursor: done.Next, Limit: retryChunk})
 		if err != nil {
 			return done, err
 		}

@@ -27,14 +27,14 @@ const (
 // once; after others it is tried again, and a social.RetryError says when at the earliest.
 type Work = func(ctx context.Context, who social.Identity, job social.LeasedJob) (result any, err error)
 
-func isOwn(queue string) bool { return strings.HasPrefix(queue, social.OwnQueues) }
+func isOwn(queue string) bool { return strings.HasPrefix(queue, social.BuiltinQueuePrefix) }
 
 // checkOpen is checkQueue for programs that would put jobs in or take them.
 func checkOpen(who social.Identity, queue string) error {
 	if err := checkQueue(who, queue); err != nil || !isOwn(queue) {
 		return err
 	}
-	return social.InvalidField("queue", "names that start with %q are reserved; choose another", social.OwnQueues)
+	return social.InvalidField("queue", "names that start with %q are reserved; choose another", social.BuiltinQueuePrefix)
 }
 
 // ownQueues says, for the cluster's own queues of one name, when each has a job that is due.

@@ -102,7 +102,7 @@ func (b *Broker) runSchedule(ctx context.Context, k store.Key) error {
 	}
 	slot, _ := social.SlotOf(user)
 	j := schema.JobRecord{
-		ID: social.DerivedID(slot, at, user, s.Queue, s.Name), Queue: s.Queue, Payload: s.Payload, MaxAttempts: social.UsualAttempts,
+		ID: social.DerivedID(slot, at, user, s.Queue, s.Name), Queue: s.Queue, Payload: s.Payload, MaxAttempts: social.DefaultJobAttempts,
 		JobStatus: schema.JobStatus{State: social.JobWaiting, At: at},
 	}
 	planned := schema.Planned(k, now)

@@ -29,8 +29,8 @@ func (b *Broker) sweepSometimes(ctx context.Context) {
 	b.work.Go(func() {
 		err := b.eachQueue(led, func(user, queue string) error {
 			return errors.Join(
-				b.sweep(ctx, user, queue, social.JobDone, now.Add(-social.DoneJobs), social.MaxFinishedJobs),
-				b.sweep(ctx, user, queue, social.JobDead, now.Add(-social.DeadJobs), social.MaxDeadJobs))
+				b.sweep(ctx, user, queue, social.JobDone, now.Add(-social.DoneJobRetention), social.MaxFinishedJobs),
+				b.sweep(ctx, user, queue, social.JobDead, now.Add(-social.DeadJobRetention), social.MaxDeadJobs))
 		})
 		if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
 			b.cfg.Logger.Warn("could not remove finished jobs; will retry", "err", err)

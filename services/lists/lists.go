@@ -141,7 +141,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 }
 
 // List lists who's lists, oldest first.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.List], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error) {
 	if who.Anonymous() {
 		return social.Page[social.List]{Items: []social.List{}}, anonymous()
 	}

@@ -69,7 +69,7 @@ func TestAListIsItsOwnersAlone(t *testing.T) {
 	wantKind(t, "get another's", err, social.NotFound)
 	_, err = s.Rename(t.Context(), bob, l.ID, "x")
 	wantKind(t, "rename another's", err, social.NotFound)
-	_, err = s.Members(t.Context(), bob, l.ID, social.Cut{})
+	_, err = s.Members(t.Context(), bob, l.ID, social.PageRequest{})
 	wantKind(t, "members of another's", err, social.NotFound)
 	wantKind(t, "add to another's", s.Add(t.Context(), bob, l.ID, ann.User), social.NotFound)
 	if err := s.Delete(t.Context(), bob, l.ID); err != nil {
@@ -94,7 +94,7 @@ func TestAListIsListedUnderItsLastTitle(t *testing.T) {
 		}
 	}
 	var titles []string
-	for cut := (social.Cut{Limit: 2}); ; {
+	for cut := (social.PageRequest{Limit: 2}); ; {
 		p, err := s.List(t.Context(), ann, cut)
 		if err != nil {
 			t.Fatal(err)
@@ -172,7 +172,7 @@ func TestWhomABlockKeepsAwayIsNeitherAddedNorShown(t *testing.T) {
 	}
 	blocks[bob.User], blocks[eve.User] = true, true
 	wantKind(t, "add", s.Add(t.Context(), ann, l.ID, eve.User), social.Forbidden)
-	if p, err := s.Members(t.Context(), ann, l.ID, social.Cut{}); err != nil || len(p.Items) != 0 {
+	if p, err := s.Members(t.Context(), ann, l.ID, social.PageRequest{}); err != nil || len(p.Items) != 0 {
 		t.Errorf("%+v, %v", p, err)
 	}
 }
@@ -189,7 +189,7 @@ func TestAnIdempotencyKeyMakesOneListAndGivesItAgain(t *testing.T) {
 	if again, err := s.Create(t.Context(), ann, in); err != nil || again != first {
 		t.Errorf("again it is %+v, %v, want %+v", again, err, first)
 	}
-	if all, err := s.List(t.Context(), ann, social.Cut{}); err != nil || len(all.Items) != 1 {
+	if all, err := s.List(t.Context(), ann, social.PageRequest{}); err != nil || len(all.Items) != 1 {
 		t.Errorf("%d lists, %v, want 1", len(all.Items), err)
 	}
 	_, err = s.Create(t.Context(), ann, social.NewList{Title: "x", Key: strings.Repeat("k", social.MaxKey+1)})

@@ -12,7 +12,7 @@ import (
 
 // Members lists the accounts in one of who's lists, oldest account first. It leaves out
 // accounts that who blocks, or that block who.
-func (s *Service) Members(ctx context.Context, who social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return social.Page[social.User]{Items: []social.User{}}, err
 	}
@@ -41,7 +41,7 @@ func (s *Service) Containing(ctx context.Context, who social.Identity, ref strin
 	if err != nil {
 		return nil, err
 	}
-	all, err := s.List(ctx, who, social.Cut{Limit: social.MaxLists})
+	all, err := s.List(ctx, who, social.PageRequest{Limit: social.MaxLists})
 	if err != nil || len(all.Items) == 0 {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func (st *Stream) isRepeated(n *social.Notification[*social.Post]) bool {
 	if n.Post != nil {
 		what += " " + n.Post.ID
 	}
-	st.acts = slices.DeleteFunc(st.acts, func(a act) bool { return now.Sub(a.at) >= social.ActTime })
+	st.acts = slices.DeleteFunc(st.acts, func(a act) bool { return now.Sub(a.at) >= social.NotificationDedupWindow })
 	if slices.ContainsFunc(st.acts, func(a act) bool { return a.what == what }) {
 		return true
 	}

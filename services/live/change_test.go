@@ -132,7 +132,7 @@ func TestAnActThatIsRepeatedIsToldOnce(t *testing.T) {
 		if got := next(t, s); len(got) != 2 {
 			t.Errorf("told %q, want one like and one repost", said(got))
 		}
-		time.Sleep(social.ActTime)
+		time.Sleep(social.NotificationDedupWindow)
 		tell("like")
 		if got := next(t, s); len(got) != 1 {
 			t.Errorf("a day later told %q", said(got))

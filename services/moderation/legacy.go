@@ -40,7 +40,7 @@ func (s *Service) recount(ctx context.Context) error {
 		return err
 	}
 	seen := map[string]bool{}
-	for cut := (social.Cut{Limit: social.MaxPage}); ; {
+	for cut := (social.PageRequest{Limit: social.MaxPage}); ; {
 		page, coverage, err := schema.Documents(ctx, s.Rows, schema.Action(""), cut, func(a social.Action) bool {
 			return a.Action != social.ActSilence && a.Action != social.ActSuspend
 		})

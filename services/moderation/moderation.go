@@ -123,7 +123,7 @@ func missing(k store.Key) error {
 }
 
 // Log lists what moderators have done, newest first. It does not tell who of reports on who.
-func (s *Service) Log(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Action], store.Coverage, error) {
+func (s *Service) Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Action]{}, store.Coverage{}, err
 	}

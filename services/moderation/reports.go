@@ -110,7 +110,7 @@ func against(r social.Report, who social.Identity) bool {
 }
 
 // Reports lists the reports in a state, newest first, without complaints about who.
-func (s *Service) Reports(ctx context.Context, who social.Identity, state string, cut social.Cut) (social.Page[social.Report], store.Coverage, error) {
+func (s *Service) Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
 	}

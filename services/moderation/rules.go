@@ -105,7 +105,7 @@ func terms(i social.Invite) string {
 }
 
 // Invites lists the invitations, newest first.
-func (s *Service) Invites(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Invite], store.Coverage, error) {
+func (s *Service) Invites(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Invite]{}, store.Coverage{}, err
 	}

@@ -29,7 +29,7 @@ type world struct {
 
 var (
 	operator  = social.Identity{User: social.Operators}
-	firstPage = social.Cut{}
+	firstPage = social.PageRequest{}
 )
 
 func inWorld(t *testing.T, test func(*world)) {
@@ -88,7 +88,7 @@ func (w *world) act(who social.Identity, n social.NewAction) (social.Action, err
 // one by one.
 func (w *world) queue(who social.Identity, state string) (reasons []string) {
 	w.t.Helper()
-	for cut := (social.Cut{Limit: 1}); ; {
+	for cut := (social.PageRequest{Limit: 1}); ; {
 		page, _, err := w.Reports(w.ctx, who, state, cut)
 		if err != nil || cut.Cursor != "" && len(page.Items) == 0 {
 			w.t.Fatalf("a page has %d reports: %v", len(page.Items), err)

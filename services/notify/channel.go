@@ -22,7 +22,7 @@ func channelOf(name string) (string, error) {
 // History lists the messages of a channel that the viewer may see, newest first: at most
 // the newest social.MaxChannelHistory, none older than social.ChannelHistory. It omits
 // messages of accounts that the viewer mutes, blocks or is blocked by.
-func (s *Service) History(ctx context.Context, viewer social.Identity, channel string, cut social.Cut) (social.Page[social.ChannelMessage], error) {
+func (s *Service) History(ctx context.Context, viewer social.Identity, channel string, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
 	if err := loggedIn(viewer, "read channels"); err != nil {
 		return social.Page[social.ChannelMessage]{}, err
 	}

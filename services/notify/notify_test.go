@@ -93,7 +93,7 @@ func (h *house) post(who social.Identity, text string, v social.Visibility) stri
 	return p.ID
 }
 
-func (h *house) page(grouped bool, cut social.Cut) social.NotificationPage[*social.Post] {
+func (h *house) page(grouped bool, cut social.PageRequest) social.NotificationPage[*social.Post] {
 	h.t.Helper()
 	p, err := h.List(h.t.Context(), h.ada, grouped, cut)
 	h.must(err)
@@ -120,12 +120,12 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 		h.tell(schema.Told{Kind: social.NotifyLike, Post: liked[i%3], Actor: h.signUp(fmt.Sprintf("fan%d", i)).User})
 		count["like:"+liked[i%3]]++
 	}
-	all := h.page(true, social.Cut{})
+	all := h.page(true, social.PageRequest{})
 	if len(all.Items) != 3 || all.Unread != 30 {
 		t.Fatalf("%d items, %d unread", len(all.Items), all.Unread)
 	}
 	var down []string
-	cut := social.Cut{Limit: 1}
+	cut := social.PageRequest{Limit: 1}
 	for {
 		p := h.page(true, cut)
 		down = append(down, idsOf(p)...)
@@ -133,7 +133,7 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 			t.Errorf("%+v", n)
 		}
 		if p.Next == "" {
-			up := h.page(true, social.Cut{Limit: 2, Cursor: p.Prev})
+			up := h.page(true, social.PageRequest{Limit: 2, Cursor: p.Prev})
 			if !slices.Equal(idsOf(up), idsOf(all)[:2]) {
 				t.Errorf("newer are %v of %v", idsOf(up), idsOf(all))
 			}
@@ -144,7 +144,7 @@ func TestPagesOfAnInboxGoBothWaysAndGroupsAreWhole(t *testing.T) {
 	if !slices.Equal(down, idsOf(all)) {
 		t.Errorf("by one: %v, want %v", down, idsOf(all))
 	}
-	if singles := h.page(false, social.Cut{}); len(singles.Items) != 30 {
+	if singles := h.page(false, social.PageRequest{}); len(singles.Items) != 30 {
 		t.Errorf("%d one by one", len(singles.Items))
 	}
 }
@@ -155,7 +155,7 @@ func TestAFollowOfAnotherDayIsAnotherItem(t *testing.T) {
 	for i, name := range []string{"bob", "cat", "dan"} {
 		h.tellOf(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp(name).User}, h.now.Add(time.Duration(i)*8*time.Hour))
 	}
-	p := h.page(true, social.Cut{})
+	p := h.page(true, social.PageRequest{})
 	if len(p.Items) != 2 || p.Items[0].GroupKey != "follow:2026-11-24" || p.Items[1].Count != 2 {
 		t.Errorf("%+v", p.Items)
 	}
@@ -172,7 +172,7 @@ func TestWhatIsGoneOrNotToBeSeenIsNotTold(t *testing.T) {
 	mentionID := h.tell(schema.Told{Kind: social.NotifyMention, Post: secret, Actor: bob.User})
 	want := func(what string, want ...string) {
 		t.Helper()
-		p := h.page(true, social.Cut{})
+		p := h.page(true, social.PageRequest{})
 		if !slices.Equal(idsOf(p), append([]string{}, want...)) || p.Unread != len(want) {
 			t.Errorf("%s: %v with %d unread, want %v", what, idsOf(p), p.Unread, want)
 		}
@@ -219,7 +219,7 @@ func TestMarkersUniteAndOnlyWhatWasThereIsRead(t *testing.T) {
 	unread := func(want ...string) {
 		t.Helper()
 		var got []string
-		for _, n := range h.page(false, social.Cut{}).Items {
+		for _, n := range h.page(false, social.PageRequest{}).Items {
 			if !n.Read {
 				got = append(got, n.ID)
 			}
@@ -254,7 +254,7 @@ func TestKindsOfALaterReleaseAreSkipped(t *testing.T) {
 	follow := h.tell(schema.Told{Kind: social.NotifyFollow, Actor: h.signUp("bob").User})
 	unknown := schema.Told{Kind: "later"}.ID(h.ada.User, hlc.At(h.now))
 	h.put(schema.Notification(h.ada.User, unknown), []byte{0x85, 1, 0x18, 200, 0x61, 'a', 0x60, 0x60}) // code 200
-	if page := h.page(true, social.Cut{}); !slices.Equal(idsOf(page), []string{follow}) || page.Unread != 1 {
+	if page := h.page(true, social.PageRequest{}); !slices.Equal(idsOf(page), []string{follow}) || page.Unread != 1 {
 		t.Errorf("the inbox is %+v", page)
 	}
 	if _, err := h.Get(t.Context(), h.ada, unknown); social.KindOf(err) != social.NotFound {
@@ -368,7 +368,7 @@ func TestAChannelShowsWhatIsNewAndNotHidden(t *testing.T) {
 	one, two, three := say(bob, "one"), say(cat, "two"), say(h.ada, "three")
 	want := func(what string, want ...string) {
 		t.Helper()
-		p, err := h.History(t.Context(), h.ada, "NEWS", social.Cut{})
+		p, err := h.History(t.Context(), h.ada, "NEWS", social.PageRequest{})
 		h.must(err)
 		raw, err := h.Messages(t.Context(), h.ada, "News", []string{one, two, three, "gone"})
 		h.must(err)
@@ -391,7 +391,7 @@ func TestAChannelShowsWhatIsNewAndNotHidden(t *testing.T) {
 	h.must(h.graph.Block(t.Context(), h.ada, h.ada.User, bob.User))
 	want("one blocked", "three")
 	for _, name := range []string{"", "a b", "a/b", strings.Repeat("x", social.MaxChannel+1), "é"} {
-		if _, err := h.History(t.Context(), h.ada, name, social.Cut{}); social.KindOf(err) != social.Invalid {
+		if _, err := h.History(t.Context(), h.ada, name, social.PageRequest{}); social.KindOf(err) != social.Invalid {
 			t.Errorf("channel %q: %v", name, err)
 		}
 	}
@@ -401,11 +401,11 @@ func TestNobodyWithoutALogInIsToldAnything(t *testing.T) {
 	t.Parallel()
 	h := build(t)
 	nobody := social.Identity{}
-	_, list := h.List(t.Context(), nobody, true, social.Cut{})
+	_, list := h.List(t.Context(), nobody, true, social.PageRequest{})
 	_, unread := h.Unread(t.Context(), nobody)
 	_, each := h.Notifications(t.Context(), nobody, nil)
 	_, messages := h.Messages(t.Context(), nobody, "news", nil)
-	_, history := h.History(t.Context(), nobody, "news", social.Cut{})
+	_, history := h.History(t.Context(), nobody, "news", social.PageRequest{})
 	_, publish := h.Publish(t.Context(), nobody, social.NewChannelMessage{Channel: "news", Message: "x"})
 	_, preferences := h.Preferences(t.Context(), nobody)
 	for i, err := range []error{list, unread, each, messages, history, publish, preferences, h.Read(t.Context(), nobody, h.ada.User)} {
@@ -438,7 +438,7 @@ func TestWhatIsMutedDoesNotComeThroughAMentionOrAQuote(t *testing.T) {
 	}
 	_, welcome := mention(social.NewPost{Text: "@ada look", Quote: h.post(bob, "hello", social.Public)})
 	like := h.tell(schema.Told{Kind: social.NotifyLike, Actor: bob.User, Post: h.post(h.ada, "my own spoiler", social.Public)})
-	if p := h.page(false, social.Cut{}); !slices.Equal(idsOf(p), []string{like, welcome}) || p.Unread != 2 {
+	if p := h.page(false, social.PageRequest{}); !slices.Equal(idsOf(p), []string{like, welcome}) || p.Unread != 2 {
 		t.Errorf("ada is told of %v, and %d are unread", idsOf(p), p.Unread)
 	}
 	home, err := h.posts.Select(ctx, h.ada, muted, social.PostFilter{Unmuted: true})

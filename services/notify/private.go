@@ -140,7 +140,7 @@ func (s *Service) DeleteChannel(ctx context.Context, who social.Identity, name s
 }
 
 // Members lists the members of a private channel for one of them, oldest account first.
-func (s *Service) Members(ctx context.Context, who social.Identity, name string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) Members(ctx context.Context, who social.Identity, name string, cut social.PageRequest) (social.Page[social.User], error) {
 	owner, id, err := s.governed(ctx, who, name, false)
 	if err != nil {
 		return social.Page[social.User]{}, err

@@ -18,7 +18,7 @@ var notified = social.PostFilter{Unmuted: true, Context: social.InNotifications}
 
 // List returns a page of who's notifications, newest first. If grouped, likes or reposts
 // of one post, and follows on one day, become one item each, with the id of the newest.
-func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, cut social.Cut) (social.NotificationPage[*social.Post], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	var q social.NotificationQuery
 	if grouped {
 		q.Grouped = social.NotificationKinds()
@@ -27,7 +27,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, grouped bool, c
 }
 
 // Find is List for the notifications that q selects. The page counts all that are unread.
-func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, cut social.Cut) (social.NotificationPage[*social.Post], error) {
+func (s *Service) Find(ctx context.Context, who social.Identity, q social.NotificationQuery, cut social.PageRequest) (social.NotificationPage[*social.Post], error) {
 	none := social.NotificationPage[*social.Post]{}
 	if err := loggedIn(who, "see your notifications"); err != nil {
 		return none, err

@@ -316,7 +316,7 @@ func TestATokenIsListedAndLastsUntilItIsRevoked(t *testing.T) {
 	kept, byApp, byOwner := w.token(), w.token(), w.token()
 	w.now = w.now.Add(1000 * day)
 	w.ada = must(w.users.Authenticate(ctx, must(w.users.LogIn(ctx, "ada", password, "", "desk")).Token))
-	listed := must(w.users.LogIns(ctx, w.ada, social.Cut{Limit: 10})).Items
+	listed := must(w.users.LogIns(ctx, w.ada, social.PageRequest{Limit: 10})).Items
 	if len(listed) != 4 || listed[0].App != nil || listed[1].Device != "Owl" || listed[1].App.ID != w.app.ID || listed[1].App.Scopes[0] != "read" {
 		t.Fatalf("listed are %+v", listed)
 	}
@@ -393,7 +393,7 @@ func TestSigningUpGivesTheAppNoMoreThanItsScopes(t *testing.T) {
 		}
 	}
 	who := must(w.users.Authenticate(ctx, must(w.SignUp(ctx, client("write:accounts"), bob, "bob@example.org")).AccessToken))
-	if listed := must(w.users.LogIns(ctx, who, social.Cut{Limit: 10})).Items; who.Scopes != "write:accounts" || len(listed) != 1 {
+	if listed := must(w.users.LogIns(ctx, who, social.PageRequest{Limit: 10})).Items; who.Scopes != "write:accounts" || len(listed) != 1 {
 		t.Errorf("%+v has the log-ins %+v", who, listed)
 	}
 	if _, _, err := w.users.Renew(ctx, who, ""); social.KindOf(err) != social.Forbidden {

@@ -108,7 +108,7 @@ func (s *Service) Bucket(ctx context.Context, name string) (social.Bucket, error
 		if first, ok := row.First(); ok {
 			return s.bucket(ctx, string(first.Value), name)
 		}
-		original, is := social.Original(name)
+		original, is := social.OriginalBucketName(name)
 		if original == "" {
 			return social.Bucket{}, ErrNoBucket
 		}

@@ -115,7 +115,7 @@ func TestBlocksHidePostsAndTheirRepostsEverywhereAndMutesInTimelines(t *testing.
 		t.Fatal(err)
 	}
 	for viewer, want := range map[social.Identity]int{f.bob: 0, f.eve: 1, {}: 1} {
-		if likes, err := s.Likes(t.Context(), viewer, eves.ID, social.Cut{}); err != nil || len(likes.Items) != want {
+		if likes, err := s.Likes(t.Context(), viewer, eves.ID, social.PageRequest{}); err != nil || len(likes.Items) != want {
 			t.Errorf("%d likes, %v, want %d", len(likes.Items), err, want)
 		}
 	}
@@ -184,7 +184,7 @@ func TestCountsAreTheSameForAllAndListsOfWhoLikesLeaveOutTheBlocked(t *testing.T
 	if seen.Counts.Likes != 2 {
 		t.Errorf("%+v: want 2 likes, as everybody sees", seen.Counts)
 	}
-	page, err := s.Likes(t.Context(), f.bob, p.ID, social.Cut{})
+	page, err := s.Likes(t.Context(), f.bob, p.ID, social.PageRequest{})
 	if err != nil || len(page.Items) != 1 || page.Items[0].ID != f.bob.User {
 		t.Errorf("%+v, %v: want the like of bob alone", page.Items, err)
 	}
@@ -205,7 +205,7 @@ func TestAThreadHasNoRepliesOfThoseWhomTheReaderMutesNorWhatAnswersThem(t *testi
 	answer(f.eve, root.ID)
 	replies := func(viewer social.Identity) int {
 		t.Helper()
-		thread, err := s.Thread(t.Context(), viewer, root.ID, social.Cut{})
+		thread, err := s.Thread(t.Context(), viewer, root.ID, social.PageRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}

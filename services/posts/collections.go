@@ -25,18 +25,18 @@ func (s *Service) Unbookmark(ctx context.Context, who social.Identity, id string
 }
 
 // Bookmarks lists the posts that who has bookmarked and may still see, newest post first.
-func (s *Service) Bookmarks(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Bookmarks(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return s.listed(ctx, who, schema.FamilyBookmarked, who.User, social.PostFilter{}, cut)
 }
 
 // Liked lists the posts that who likes and may still see, newest post first.
-func (s *Service) Liked(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Liked(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return s.listed(ctx, who, schema.FamilyLiked, who.User, social.PostFilter{}, cut)
 }
 
 // Pinned lists the posts that the user of a ref has pinned and the viewer may see, newest first.
 // Of the filter, only WithMedia and Tag apply.
-func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	user, err := s.users.Resolve(ctx, ref)
 	if err != nil {
 		return social.Page[*social.Post]{}, err
@@ -46,7 +46,7 @@ func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string
 }
 
 // Quotes lists the posts that quote one, as far as the viewer may see them, newest first.
-func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	v, err := s.resolveOne(ctx, viewer, id)
 	if err != nil {
 		return social.Page[*social.Post]{}, err
@@ -63,7 +63,7 @@ func (s *Service) Pin(ctx context.Context, who social.Identity, id string) error
 	if p.RepostOf != "" || p.Visibility == social.Direct {
 		return social.Errorf(social.Conflict, "reposts and direct posts cannot be pinned")
 	}
-	pins, err := s.Pinned(ctx, who, who.User, social.PostFilter{}, social.Cut{Limit: social.MaxPins})
+	pins, err := s.Pinned(ctx, who, who.User, social.PostFilter{}, social.PageRequest{Limit: social.MaxPins})
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 }
 
 // listed returns a page of the posts that the rows of a family under a user or post name, newest first.
-func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return schema.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
 			entries, err := s.rows.Scan(ctx, schema.Of(family, user, after, older, limit))

@@ -71,7 +71,7 @@ func TestAMentionLeadsToTheSameAccountAfterARename(t *testing.T) {
 			t.Errorf("after the rename: %s, want %s", got, want)
 		}
 	}
-	page, err := f.ByAuthor(t.Context(), f.ann, "@robert", social.PostFilter{}, social.Cut{})
+	page, err := f.ByAuthor(t.Context(), f.ann, "@robert", social.PostFilter{}, social.PageRequest{})
 	if err != nil || len(page.Items) != 1 || page.Items[0].Entities != nil ||
 		leads(*page.Items[0].Reposted) != leads(f.page(t, p.ID)) {
 		t.Errorf("reposted: %v, %v", page.Items, err)

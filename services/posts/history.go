@@ -16,7 +16,7 @@ import (
 // History lists all texts that a post has had, newest first; the last is the original.
 // The viewer must be able to see the post. Versions are ordered by the store's clocks,
 // which also decide the current text.
-func (s *Service) History(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.PostVersion], error) {
+func (s *Service) History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error) {
 	if _, err := schema.Verify(cut); err != nil {
 		return social.Page[social.PostVersion]{}, err
 	}

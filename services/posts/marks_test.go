@@ -51,7 +51,7 @@ func TestALikeIsSeenByItsMakerAtOnceAndCountedWhenItIsMirrored(t *testing.T) {
 	if got := f.shown(t, social.Identity{}, p.ID); got.Viewer != nil || got.Counts.Likes != 1 {
 		t.Errorf("a visitor sees viewer %+v, counts %+v", got.Viewer, got.Counts)
 	}
-	likes, err := f.Likes(t.Context(), f.eve, p.ID, social.Cut{})
+	likes, err := f.Likes(t.Context(), f.eve, p.ID, social.PageRequest{})
 	if err != nil || len(likes.Items) != 1 || likes.Items[0].Username != "bob" {
 		t.Errorf("likes %+v, %v", likes, err)
 	}
@@ -76,11 +76,11 @@ func TestMarksNeedALogInAndAPostThatIsSeen(t *testing.T) {
 		wantKind(t, name+" of nothing", act(t.Context(), f.eve, "nothing"), social.NotFound, "")
 	}
 	wantKind(t, "repost of a direct post", f.Repost(t.Context(), f.bob, direct.ID), social.Forbidden, "")
-	_, err := f.Likes(t.Context(), f.eve, direct.ID, social.Cut{})
+	_, err := f.Likes(t.Context(), f.eve, direct.ID, social.PageRequest{})
 	wantKind(t, "likes of what eve does not see", err, social.NotFound, "")
-	_, err = f.Thread(t.Context(), f.eve, direct.ID, social.Cut{})
+	_, err = f.Thread(t.Context(), f.eve, direct.ID, social.PageRequest{})
 	wantKind(t, "thread of what eve does not see", err, social.NotFound, "")
-	_, err = f.History(t.Context(), f.eve, direct.ID, social.Cut{})
+	_, err = f.History(t.Context(), f.eve, direct.ID, social.PageRequest{})
 	wantKind(t, "history of what eve does not see", err, social.NotFound, "")
 }
 
@@ -241,7 +241,7 @@ func TestAHistoryHasEveryTextNewestFirstOverAllPages(t *testing.T) {
 	}
 	for _, limit := range []int{1, 3, 5, 10, 40} {
 		var texts string
-		for cut := (social.Cut{Limit: limit}); ; {
+		for cut := (social.PageRequest{Limit: limit}); ; {
 			page, err := f.History(t.Context(), f.bob, p.ID, cut)
 			if err != nil {
 				t.Fatal(err)
@@ -274,7 +274,7 @@ func TestEditsOfOneMillisecondAreInTheOrderInWhichTheyTookEffect(t *testing.T) {
 		}
 	}
 	var texts string
-	for cut := (social.Cut{Limit: 2}); ; {
+	for cut := (social.PageRequest{Limit: 2}); ; {
 		page, err := f.History(t.Context(), f.bob, p.ID, cut)
 		if err != nil {
 			t.Fatal(err)
@@ -289,7 +289,7 @@ func TestEditsOfOneMillisecondAreInTheOrderInWhichTheyTookEffect(t *testing.T) {
 	if texts != "9876543210" {
 		t.Errorf("the history is %s", texts)
 	}
-	_, err := f.History(t.Context(), f.bob, p.ID, social.Cut{Cursor: f.ann.User})
+	_, err := f.History(t.Context(), f.bob, p.ID, social.PageRequest{Cursor: f.ann.User})
 	wantKind(t, "a cursor of another list", err, social.Invalid, "cursor")
 }
 
@@ -342,7 +342,7 @@ func TestAThreadIsShownInPartsThatMakeTheWhole(t *testing.T) {
 	want = append(want, answer(root.ID, ""))
 	for _, limit := range []int{1, 7, 100} {
 		var got []string
-		for cut := (social.Cut{Limit: limit}); ; {
+		for cut := (social.PageRequest{Limit: limit}); ; {
 			thread, err := f.Thread(t.Context(), f.eve, root.ID, cut)
 			if err != nil {
 				t.Fatal(err)
@@ -358,16 +358,16 @@ func TestAThreadIsShownInPartsThatMakeTheWhole(t *testing.T) {
 			t.Errorf("by %d: %d descendants, want %d", limit, len(got), len(want))
 		}
 	}
-	thread, err := f.Thread(t.Context(), f.eve, deep[24], social.Cut{})
+	thread, err := f.Thread(t.Context(), f.eve, deep[24], social.PageRequest{})
 	if err != nil || len(thread.Ancestors) != 25 || len(thread.Descendants) != 0 {
 		t.Errorf("%d ancestors, %d descendants, %v", len(thread.Ancestors), len(thread.Descendants), err)
 	}
-	first, err := f.Thread(t.Context(), f.eve, root.ID, social.Cut{Limit: len(want) - 1})
+	first, err := f.Thread(t.Context(), f.eve, root.ID, social.PageRequest{Limit: len(want) - 1})
 	if err != nil || first.Next != want[len(want)-2] {
 		t.Errorf("the next page begins behind %s, %v, want the last reply shown", first.Next, err)
 	}
 	for _, cursor := range []string{"x", ".", root.ID + ".", "~" + root.ID} {
-		_, err := f.Thread(t.Context(), f.eve, root.ID, social.Cut{Cursor: cursor})
+		_, err := f.Thread(t.Context(), f.eve, root.ID, social.PageRequest{Cursor: cursor})
 		wantKind(t, "cursor "+cursor, err, social.Invalid, "cursor")
 	}
 }

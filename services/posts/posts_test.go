@@ -185,7 +185,7 @@ func TestADeletedPostIsGoneAtOnce(t *testing.T) {
 	_, err := f.Get(t.Context(), f.ann, p.ID)
 	wantKind(t, "get", err, social.NotFound, "")
 	wantKind(t, "second delete", f.Delete(t.Context(), f.ann, p.ID), social.NotFound, "")
-	if page, err := f.ByAuthor(t.Context(), f.ann, "@ann", social.PostFilter{}, social.Cut{}); err != nil || len(page.Items) != 0 {
+	if page, err := f.ByAuthor(t.Context(), f.ann, "@ann", social.PostFilter{}, social.PageRequest{}); err != nil || len(page.Items) != 0 {
 		t.Errorf("author's posts %v, %v", page.Items, err)
 	}
 	entry, err := f.rows.Get(t.Context(), schema.AuthorPost(f.ann.User, p.ID))

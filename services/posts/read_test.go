@@ -57,7 +57,7 @@ func TestVisibilityIsEnforcedOnEveryWay(t *testing.T) {
 				}
 			}
 		}
-		if page, err := f.ByAuthor(t.Context(), c.viewer, "@ann", social.PostFilter{}, social.Cut{}); err != nil || len(page.Items) != len(c.sees) {
+		if page, err := f.ByAuthor(t.Context(), c.viewer, "@ann", social.PostFilter{}, social.PageRequest{}); err != nil || len(page.Items) != len(c.sees) {
 			t.Errorf("%s sees %d of the author's posts, %v, want %d", name, len(page.Items), err, len(c.sees))
 		}
 	}
@@ -79,7 +79,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 		if want != "" {
 			author = f.ann.User
 		}
-		thread, err := f.Thread(t.Context(), viewer, reply.ID, social.Cut{})
+		thread, err := f.Thread(t.Context(), viewer, reply.ID, social.PageRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestOnlyWhoSeesAPostLearnsWhichPostsAnswerIt(t *testing.T) {
 			if want == "" && replies == &no {
 				n = 2
 			}
-			page, err := f.ByAuthor(t.Context(), viewer, "@bob", social.PostFilter{Replies: replies}, social.Cut{})
+			page, err := f.ByAuthor(t.Context(), viewer, "@bob", social.PostFilter{Replies: replies}, social.PageRequest{})
 			if err != nil || len(page.Items) != n {
 				t.Errorf("with the filter %v there are %d posts, %v, want %d", replies, len(page.Items), err, n)
 			}
@@ -136,7 +136,7 @@ func TestWhatAPageOfRepliesAnswersIsReadAtOnce(t *testing.T) {
 	}
 	reads := func(author string) int {
 		before, _ := f.rows.Counts()
-		page, err := uncached.ByAuthor(t.Context(), f.eve, author, social.PostFilter{}, social.Cut{})
+		page, err := uncached.ByAuthor(t.Context(), f.eve, author, social.PostFilter{}, social.PageRequest{})
 		if err != nil || len(page.Items) != 40 {
 			t.Fatalf("%d posts, %v", len(page.Items), err)
 		}
@@ -157,7 +157,7 @@ func TestByAuthorGivesEveryPostOnceNewestFirst(t *testing.T) {
 		want = append([]string{p.ID}, want...)
 	}
 	var got []string
-	cut := social.Cut{Limit: 10}
+	cut := social.PageRequest{Limit: 10}
 	for {
 		page, err := f.ByAuthor(t.Context(), f.bob, "@ann", social.PostFilter{}, cut)
 		if err != nil {

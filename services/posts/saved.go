@@ -21,7 +21,7 @@ const savedAtOnce = 1000
 //
 // The rows are keyed by post, so each page reads and sorts them all, up to those of the
 // social.MaxCount newest posts. An index by time would make every like cost more instead.
-func (s *Service) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Saved(ctx context.Context, who social.Identity, mark social.MarkKind, since string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	postAt := map[string]string{} // by position
 	sorted := sync.OnceValues(func() ([]string, error) {
 		var positions []string

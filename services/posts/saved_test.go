@@ -29,7 +29,7 @@ func TestSavedPostsAreListedInTheOrderOfSaving(t *testing.T) {
 	}
 	list := func(want string, mark social.MarkKind, since, cursor string, limit int) social.Page[*social.Post] {
 		t.Helper()
-		page, err := f.Saved(ctx, f.bob, mark, since, social.Cut{Cursor: cursor, Limit: limit})
+		page, err := f.Saved(ctx, f.bob, mark, since, social.PageRequest{Cursor: cursor, Limit: limit})
 		got := ""
 		for _, p := range page.Items {
 			got += p.Text

@@ -10,12 +10,12 @@ import (
 )
 
 // UnmutedLikes is Likes without the accounts that the viewer mutes.
-func (s *Service) UnmutedLikes(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) UnmutedLikes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.marksBeside(ctx, viewer, schema.FamilyLike, id, cut, s.unmutedUsers(viewer))
 }
 
 // UnmutedReposts is Reposts without the accounts that the viewer mutes.
-func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id string, cut social.Cut) (social.Page[social.User], error) {
+func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.marksBeside(ctx, viewer, schema.FamilyRepost, id, cut, s.unmutedUsers(viewer))
 }
 

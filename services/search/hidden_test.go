@@ -76,7 +76,7 @@ func (w *world) postAt(who social.Identity, text string, v social.Visibility, at
 func (w *world) transcript(who social.Identity, in social.Search, limit int) string {
 	w.t.Helper()
 	var b strings.Builder
-	for cut := (social.Cut{Limit: limit}); ; {
+	for cut := (social.PageRequest{Limit: limit}); ; {
 		before := w.asked
 		page, shards, err := w.Posts(w.t.Context(), who, in, cut)
 		if err != nil {
@@ -132,7 +132,7 @@ func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
 						}
 						all, before = append(all, a), append(before, w.transcript(a.who, a.in, a.limit))
 					}
-					tags, _, err := w.Tags(t.Context(), social.Search{Query: "h"}, social.Cut{})
+					tags, _, err := w.Tags(t.Context(), social.Search{Query: "h"}, social.PageRequest{})
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -152,7 +152,7 @@ func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
 					if changed > 0 {
 						t.Errorf("%d of %d searches changed", changed, len(all))
 					}
-					if now, _, err := w.Tags(t.Context(), social.Search{Query: "h"}, social.Cut{}); err != nil || fmt.Sprint(now) != fmt.Sprint(tags) {
+					if now, _, err := w.Tags(t.Context(), social.Search{Query: "h"}, social.PageRequest{}); err != nil || fmt.Sprint(now) != fmt.Sprint(tags) {
 						t.Errorf("tags were %+v and are %+v, %v", tags, now, err)
 					}
 				})

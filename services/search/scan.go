@@ -22,7 +22,7 @@ const maxLooked = 2000
 // item that must not be shown. The page's cursor names its last item. Only where a page
 // ends early, since maxLooked hits in a row are not to be shown, it names the last of
 // these.
-func find[T any](ctx context.Context, s *Service, w what, its audience, cut social.Cut, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
+func find[T any](ctx context.Context, s *Service, w what, its audience, cut social.PageRequest, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
 	defer s.metrics.time(w.Type)()
 	page := social.Page[T]{Items: []T{}}
 	scan, limit, err := s.begin(ctx, w, cut, parsed)
@@ -84,7 +84,7 @@ type scan struct {
 
 // begin validates the query and the cursor of a search. On the first page, it gathers the
 // statistics for the ranking. It returns nil if the query has nothing to look for.
-func (s *Service) begin(ctx context.Context, w what, cut social.Cut, parsed func(*text.Query)) (*scan, int, error) {
+func (s *Service) begin(ctx context.Context, w what, cut social.PageRequest, parsed func(*text.Query)) (*scan, int, error) {
 	limit, cursor, err := verify(cut)
 	if err != nil {
 		return nil, 0, err
@@ -129,8 +129,8 @@ func (s *Service) statistics(ctx context.Context, w what, keys []string) (text.S
 
 // verify returns a cut's validated limit and its cursor, whose format differs from that
 // of other lists.
-func verify(cut social.Cut) (int, string, error) {
-	plain, err := schema.Verify(social.Cut{Limit: cut.Limit})
+func verify(cut social.PageRequest) (int, string, error) {
+	plain, err := schema.Verify(social.PageRequest{Limit: cut.Limit})
 	return plain.Limit, cut.Cursor, err
 }
 

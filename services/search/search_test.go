@@ -314,7 +314,7 @@ func (w *world) settle() {
 func (w *world) finds(who social.Identity, in social.Search) []string {
 	w.t.Helper()
 	out := []string{}
-	for cut := (social.Cut{Limit: 3}); ; {
+	for cut := (social.PageRequest{Limit: 3}); ; {
 		page, shards, err := w.Posts(w.t.Context(), who, in, cut)
 		if err != nil {
 			w.t.Fatalf("search %+v: %v", in, err)
@@ -372,7 +372,7 @@ func TestASearchForCommonWordsTakesOneRoundAndRanksAlike(t *testing.T) {
 		w.settle()
 		search := func(query string) (next string, requests int) { // the cursor has the score and the statistics
 			w.asked = 0
-			page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: query}, social.Cut{Limit: 5})
+			page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: query}, social.PageRequest{Limit: 5})
 			if err != nil || page.Next == "" {
 				t.Fatalf("%s: %+v, %v", query, page, err)
 			}
@@ -409,7 +409,7 @@ func TestACursorOfThePreviousBuildContinuesItsSearch(t *testing.T) {
 		w.post(w.signUp("ada", ""), "a few words with one grape among them", social.Public)
 		w.settle()
 		const given = "g_s__rQGXuNcfXgaMDBWSE5EMFMyQlJCNEoyTldQWlFHU0JOWkGjARh4AhkChwOFGCIYNRgeGCIYIA"
-		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape OR vine OR wine OR press OR oak"}, social.Cut{Cursor: given})
+		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape OR vine OR wine OR press OR oak"}, social.PageRequest{Cursor: given})
 		if err != nil || len(page.Items) != 1 {
 			t.Errorf("%+v, %v", page, err)
 		}
@@ -465,7 +465,7 @@ func TestUsersAreFoundWhereTheBlocksOfTheViewerCannotBeRead(t *testing.T) {
 		w.signUp("ada", "")
 		w.settle()
 		w.cut = store.ErrUnavailable
-		if page, _, err := w.Users(t.Context(), bob, social.Search{Query: "ad"}, social.Cut{}); err != nil || len(page.Items) != 1 {
+		if page, _, err := w.Users(t.Context(), bob, social.Search{Query: "ad"}, social.PageRequest{}); err != nil || len(page.Items) != 1 {
 			t.Errorf("users %+v, %v", page, err)
 		}
 	})
@@ -483,12 +483,12 @@ func TestUsersAndTagsAreFoundAsTheyAreTyped(t *testing.T) {
 		w.post(ada, "of no concern to you #vintage", social.Followers)
 		w.settle()
 		w.write(store.Mutation{Key: schema.User(gone.User), Op: store.Remove})
-		page, _, err := w.Users(t.Context(), anyone, social.Search{Query: "ad"}, social.Cut{})
+		page, _, err := w.Users(t.Context(), anyone, social.Search{Query: "ad"}, social.PageRequest{})
 		if err != nil || len(page.Items) != 2 || page.Items[0].Username != "adam" || page.Items[1].Username != "ada" {
 			t.Errorf("users %+v, %v", page, err)
 		}
 		var tags []social.TagFinding
-		for cut := (social.Cut{Limit: 1}); ; {
+		for cut := (social.PageRequest{Limit: 1}); ; {
 			page, shards, err := w.Tags(t.Context(), social.Search{Query: "#vin"}, cut)
 			if err != nil || shards.Answered != shards.Asked {
 				t.Fatalf("%+v, %v", shards, err)
@@ -511,7 +511,7 @@ func TestExactUsernameComesFirstUnlessItIsBlocked(t *testing.T) {
 		w.settle()
 		want := func(onlyFollowed bool, names ...string) {
 			t.Helper()
-			page, err := w.UsersByName(t.Context(), bob, "ada", onlyFollowed, social.Cut{})
+			page, err := w.UsersByName(t.Context(), bob, "ada", onlyFollowed, social.PageRequest{})
 			if err != nil || !slices.EqualFunc(page.Items, names, func(u social.User, name string) bool { return u.Username == name }) {
 				t.Errorf("found %+v, want %v: %v", page.Items, names, err)
 			}
@@ -541,7 +541,7 @@ func TestBlocksAndMutesHoldInSearches(t *testing.T) {
 		}
 		w.settle()
 		w.asked = 0
-		if page, _, err := w.Posts(t.Context(), bob, social.Search{Query: "grape"}, social.Cut{Limit: 1}); err != nil || len(page.Items) != 1 || page.Next != "" || w.asked != 2 {
+		if page, _, err := w.Posts(t.Context(), bob, social.Search{Query: "grape"}, social.PageRequest{Limit: 1}); err != nil || len(page.Items) != 1 || page.Next != "" || w.asked != 2 {
 			t.Errorf("behind posts that are hidden from them, a viewer gets %d posts, next %q, %v, after %d requests", len(page.Items), page.Next, err, w.asked)
 		}
 		w.wants(bob, "grape", "grape too")
@@ -549,7 +549,7 @@ func TestBlocksAndMutesHoldInSearches(t *testing.T) {
 			t.Errorf("asked for by name, an author behind a block has %q", got)
 		}
 		for who, want := range map[social.Identity]int{bob: 0, anyone: 1} {
-			page, _, err := w.Users(t.Context(), who, social.Search{Query: "ada"}, social.Cut{})
+			page, _, err := w.Users(t.Context(), who, social.Search{Query: "ada"}, social.PageRequest{})
 			if err != nil || len(page.Items) != want {
 				t.Errorf("%+v, %v; want %d", page, err, want)
 			}
@@ -568,14 +568,14 @@ func TestASearchSaysWhatNobodyAnswersFor(t *testing.T) {
 			t.Errorf("%d posts are found without a node, of 16", len(got))
 		}
 		w.nodes[2].set(func(m *machine) { m.down = true })
-		page, shards, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape"}, social.Cut{})
+		page, shards, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape"}, social.PageRequest{})
 		if err != nil || shards.Asked != 16 || shards.Answered != 12 || len(page.Items) >= 16 || len(page.Items) == 0 {
 			t.Errorf("without two nodes: %d posts, shards %+v, %v", len(page.Items), shards, err)
 		}
 		for _, m := range w.nodes {
 			m.set(func(m *machine) { m.down = true })
 		}
-		if _, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape"}, social.Cut{}); !errors.Is(err, store.ErrUnavailable) {
+		if _, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "grape"}, social.PageRequest{}); !errors.Is(err, store.ErrUnavailable) {
 			t.Errorf("without any: %v", err)
 		}
 	})
@@ -724,18 +724,18 @@ func TestMalformedSearchesNameTheField(t *testing.T) {
 		for _, c := range []struct {
 			field string
 			in    social.Search
-			cut   social.Cut
+			cut   social.PageRequest
 		}{
-			{"q", social.Search{}, social.Cut{}},
-			{"q", social.Search{Query: strings.Repeat("a", text.MaxQuery+1)}, social.Cut{}},
-			{"sort", social.Search{Query: "a", Order: "best"}, social.Cut{}},
-			{"lang", social.Search{Query: "a", Language: "english"}, social.Cut{}},
-			{"tag", social.Search{Query: "a", Tag: "a b"}, social.Cut{}},
-			{"author", social.Search{Query: "a", Author: "@nobody"}, social.Cut{}},
-			{"until", social.Search{Query: "a", Since: time.Now(), Until: time.Now().Add(-time.Hour)}, social.Cut{}},
-			{"limit", social.Search{Query: "a"}, social.Cut{Limit: 101}},
-			{"cursor", social.Search{Query: "a"}, social.Cut{Cursor: "x"}},
-			{"cursor", social.Search{Query: "a"}, social.Cut{Cursor: "g_k8AGCA"}},
+			{"q", social.Search{}, social.PageRequest{}},
+			{"q", social.Search{Query: strings.Repeat("a", text.MaxQuery+1)}, social.PageRequest{}},
+			{"sort", social.Search{Query: "a", Order: "best"}, social.PageRequest{}},
+			{"lang", social.Search{Query: "a", Language: "english"}, social.PageRequest{}},
+			{"tag", social.Search{Query: "a", Tag: "a b"}, social.PageRequest{}},
+			{"author", social.Search{Query: "a", Author: "@nobody"}, social.PageRequest{}},
+			{"until", social.Search{Query: "a", Since: time.Now(), Until: time.Now().Add(-time.Hour)}, social.PageRequest{}},
+			{"limit", social.Search{Query: "a"}, social.PageRequest{Limit: 101}},
+			{"cursor", social.Search{Query: "a"}, social.PageRequest{Cursor: "x"}},
+			{"cursor", social.Search{Query: "a"}, social.PageRequest{Cursor: "g_k8AGCA"}},
 		} {
 			_, _, err := w.Posts(t.Context(), anyone, c.in, c.cut)
 			var e *social.Error
@@ -744,14 +744,14 @@ func TestMalformedSearchesNameTheField(t *testing.T) {
 			}
 		}
 		for _, q := range []string{"", " ", strings.Repeat("a", text.MaxQuery+1)} {
-			if _, _, err := w.Users(t.Context(), anyone, social.Search{Query: q}, social.Cut{}); social.KindOf(err) != social.Invalid {
+			if _, _, err := w.Users(t.Context(), anyone, social.Search{Query: q}, social.PageRequest{}); social.KindOf(err) != social.Invalid {
 				t.Errorf("users %q: %v", q, err)
 			}
-			if _, _, err := w.Tags(t.Context(), social.Search{Query: q}, social.Cut{}); social.KindOf(err) != social.Invalid {
+			if _, _, err := w.Tags(t.Context(), social.Search{Query: q}, social.PageRequest{}); social.KindOf(err) != social.Invalid {
 				t.Errorf("tags %q: %v", q, err)
 			}
 		}
-		if _, _, err := w.Users(t.Context(), anyone, social.Search{Query: "a", Author: "x"}, social.Cut{}); social.KindOf(err) != social.Invalid {
+		if _, _, err := w.Users(t.Context(), anyone, social.Search{Query: "a", Author: "x"}, social.PageRequest{}); social.KindOf(err) != social.Invalid {
 			t.Errorf("users with an author: %v", err)
 		}
 	})
@@ -763,15 +763,15 @@ func TestWhatNothingCanHaveIsFoundNowhere(t *testing.T) {
 		w.settle()
 		everywhere := store.Coverage{Asked: servicetest.Partitions, Answered: servicetest.Partitions}
 		for _, q := range []string{":)", "...", "¯\\_(ツ", "🦄", "\u200B", "\"", "#"} {
-			posts, shards, err := w.Posts(t.Context(), anyone, social.Search{Query: q}, social.Cut{})
+			posts, shards, err := w.Posts(t.Context(), anyone, social.Search{Query: q}, social.PageRequest{})
 			if err != nil || len(posts.Items) != 0 || posts.Items == nil || shards != everywhere {
 				t.Errorf("posts %q: %+v, %+v, %v", q, posts, shards, err)
 			}
-			users, shards, err := w.Users(t.Context(), anyone, social.Search{Query: q}, social.Cut{})
+			users, shards, err := w.Users(t.Context(), anyone, social.Search{Query: q}, social.PageRequest{})
 			if err != nil || len(users.Items) != 0 || users.Items == nil || shards != everywhere {
 				t.Errorf("users %q: %+v, %+v, %v", q, users, shards, err)
 			}
-			tags, shards, err := w.Tags(t.Context(), social.Search{Query: q}, social.Cut{})
+			tags, shards, err := w.Tags(t.Context(), social.Search{Query: q}, social.PageRequest{})
 			if err != nil || len(tags.Items) != 0 || tags.Items == nil || shards != everywhere {
 				t.Errorf("tags %q: %+v, %+v, %v", q, tags, shards, err)
 			}
@@ -809,7 +809,7 @@ func TestAllWordsOfAPostAreFound(t *testing.T) {
 		for _, query := range []string{`"grape strong"`, `"merlot pinot"`, "grape -merlot"} {
 			w.wants(anyone, query)
 		}
-		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "oak"}, social.Cut{})
+		page, _, err := w.Posts(t.Context(), anyone, social.Search{Query: "oak"}, social.PageRequest{})
 		if err != nil || len(page.Items) != 1 || page.Items[0].Highlight != "an <mark>oak</mark> barrel" {
 			t.Errorf("%+v, %v", page.Items, err)
 		}

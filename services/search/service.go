@@ -83,7 +83,7 @@ type Finding struct {
 // Posts finds posts that the viewer may see. Posts of muted authors are omitted, unless in
 // names the author. The index is asked for what the viewer may see only. Since it can be
 // stale, each post is also read and checked as for a timeline.
-func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[Finding], store.Coverage, error) {
+func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[Finding], store.Coverage, error) {
 	in.Type = social.SearchPosts
 	author := in.Author
 	w, err := read(in)
@@ -133,7 +133,7 @@ func (s *Service) author(ctx context.Context, ref string) (string, error) {
 
 // Users finds users by the beginnings of their names. It omits users with a block between
 // them and the viewer, unless the viewer's blocks cannot be read.
-func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.Cut) (social.Page[social.User], store.Coverage, error) {
+func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	in.Type = social.SearchUsers
 	w, err := read(in)
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.S
 }
 
 // Tags finds hashtags by their beginning, most posts first.
-func (s *Service) Tags(ctx context.Context, in social.Search, cut social.Cut) (social.Page[social.TagFinding], store.Coverage, error) {
+func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
 	defer s.metrics.time(social.SearchTags)()
 	in.Type = social.SearchTags
 	page := social.Page[social.TagFinding]{Items: []social.TagFinding{}}

@@ -54,7 +54,7 @@ type LeasedJob struct {
 }
 
 // Queue is a queue of an account, with the number of its jobs in each state. Waiting jobs are
-// counted up to CountedJobs, others up to MaxFinishedJobs.
+// counted up to MaxCountedJobs, others up to MaxFinishedJobs.
 type Queue struct {
 	Name    string `json:"name"`
 	Waiting int    `json:"waiting"`
@@ -107,41 +107,41 @@ type NewJob struct {
 
 // The queues of an account whose jobs the cluster does itself.
 const (
-	OwnQueues    = "grapevine." // begins their names
-	PostsQueue   = OwnQueues + "posts"
-	HeldQueue    = OwnQueues + "held" // posts that wait for a moderator
-	ExportsQueue = OwnQueues + "exports"
-	ImportsQueue = OwnQueues + "imports"
-	PushQueue    = OwnQueues + "push"
-	MailQueue    = OwnQueues + "mail" // belongs to Operators, so no account sees it
+	BuiltinQueuePrefix = "grapevine." // begins their names
+	PostsQueue         = BuiltinQueuePrefix + "posts"
+	HeldQueue          = BuiltinQueuePrefix + "held" // posts that wait for a moderator
+	ExportsQueue       = BuiltinQueuePrefix + "exports"
+	ImportsQueue       = BuiltinQueuePrefix + "imports"
+	PushQueue          = BuiltinQueuePrefix + "push"
+	MailQueue          = BuiltinQueuePrefix + "mail" // belongs to Operators, so no account sees it
 )
 
 // Bounds of jobs. Concurrent requests can exceed those on numbers.
 const (
-	MaxQueues       = 100 // of an account
-	MaxQueueName    = 64
-	MaxSchedules    = 100       // of a queue
-	MaxWaitingJobs  = 1_000_000 // in a queue
-	MaxLeasedJobs   = 10_000    // of a queue
-	MaxJobPayload   = 60_000    // bytes
-	MaxJobResult    = 16_000    // bytes
-	MaxJobError     = 1000      // bytes kept
-	MaxJobErrors    = 20        // failed attempts kept of a job
-	MaxJobsAdded    = 100       // with one request
-	MaxWorkerTokens = 100       // of a queue
-	MaxJobKey       = 128       // bytes
-	MaxJobPriority  = 100       // and as much below 0
-	MaxJobAttempts  = 100
-	UsualAttempts   = 10
-	MaxJobsLeased   = 100 // with one request
-	MaxLeaseSeconds = 12 * 60 * 60
-	MaxLeaseWait    = 60      // seconds
-	MaxFinishedJobs = 10_000  // done ones kept of a queue
-	MaxDeadJobs     = 100_000 // kept of a queue
-	CountedJobs     = 100_000 // waiting ones of a queue, for the list of queues
+	MaxQueues          = 100 // of an account
+	MaxQueueName       = 64
+	MaxSchedules       = 100       // of a queue
+	MaxWaitingJobs     = 1_000_000 // in a queue
+	MaxLeasedJobs      = 10_000    // of a queue
+	MaxJobPayload      = 60_000    // bytes
+	MaxJobResult       = 16_000    // bytes
+	MaxJobError        = 1000      // bytes kept
+	MaxJobErrors       = 20        // failed attempts kept of a job
+	MaxJobsAdded       = 100       // with one request
+	MaxWorkerTokens    = 100       // of a queue
+	MaxJobKey          = 128       // bytes
+	MaxJobPriority     = 100       // and as much below 0
+	MaxJobAttempts     = 100
+	DefaultJobAttempts = 10
+	MaxJobsLeased      = 100 // with one request
+	MaxLeaseSeconds    = 12 * 60 * 60
+	MaxLeaseWait       = 60      // seconds
+	MaxFinishedJobs    = 10_000  // done ones kept of a queue
+	MaxDeadJobs        = 100_000 // kept of a queue
+	MaxCountedJobs     = 100_000 // waiting ones of a queue, for the list of queues
 
 	MaxJobDelay = 366 * 24 * time.Hour
-	// DoneJobs and DeadJobs are how long jobs are kept after their end.
-	DoneJobs = 24 * time.Hour
-	DeadJobs = 30 * 24 * time.Hour
+	// DoneJobRetention and DeadJobRetention are how long jobs are kept after their end.
+	DoneJobRetention = 24 * time.Hour
+	DeadJobRetention = 30 * 24 * time.Hour
 )

@@ -19,10 +19,10 @@ type Notification[P any] struct {
 	Read      bool             `json:"read"`
 }
 
-// ActOf returns what a notification of one act, encoded as JSON, tells: its kind, who did it
+// NotificationDedupKey returns what a notification of one act, encoded as JSON, tells: its kind, who did it
 // and with which post. An act that is undone and repeated is the same. It returns "" for
 // anything else.
-func ActOf(notification []byte) string {
+func NotificationDedupKey(notification []byte) string {
 	var n Notification[struct {
 		ID string `json:"id"`
 	}]
@@ -35,9 +35,9 @@ func ActOf(notification []byte) string {
 	return string(n.Kind) + " " + n.Actors[0].ID + " " + n.Post.ID
 }
 
-// ActTime is for how long streams and webhooks do not tell again of an act that is undone
+// NotificationDedupWindow is for how long streams and webhooks do not tell again of an act that is undone
 // and repeated.
-const ActTime = 24 * time.Hour
+const NotificationDedupWindow = 24 * time.Hour
 
 // NotificationPage is a page of notifications, newest first.
 type NotificationPage[P any] struct {

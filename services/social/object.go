@@ -43,8 +43,8 @@ type Bucket struct {
 // away its name, and another account's claim was earlier.
 func (b Bucket) Substitute() string { return b.Name + "-" + suffix(b.Owner) }
 
-// Original returns the name for which a name may be the Substitute of an account's bucket.
-func Original(name string) (original string, is func(owner string) bool) {
+// OriginalBucketName returns the name for which a name may be the Substitute of an account's bucket.
+func OriginalBucketName(name string) (original string, is func(owner string) bool) {
 	i := strings.LastIndexByte(name, '-')
 	if i < 0 {
 		return "", nil

@@ -39,9 +39,9 @@ type Search struct {
 	Until    time.Time // made before this time
 }
 
-// Finding is a post that was found. Post is the JSON of a Post. Highlight is a part of
+// SearchHit is a post that was found. Post is the JSON of a Post. Highlight is a part of
 // its text as HTML: matches are in <mark>, and everything else is escaped.
-type Finding struct {
+type SearchHit struct {
 	Post      json.RawMessage `json:"post"`
 	Highlight string          `json:"highlight"`
 }

@@ -19,8 +19,8 @@ const (
 	DefaultPage = 40
 )
 
-// Cut describes which page of a list is wanted. Limit is 1 to MaxPage.
-type Cut struct {
+// PageRequest describes which page of a list is wanted. Limit is 1 to MaxPage.
+type PageRequest struct {
 	Cursor string
 	Limit  int
 	// NewestFirst turns a list of accounts around, and gives it the cursors of a list of posts.

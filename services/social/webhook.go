@@ -54,7 +54,7 @@ var Operators = DerivedID(0, time.UnixMilli(0), "operators")
 
 // The events that are not kinds of notifications.
 const (
-	PostMade    = "post" // only for operators
+	PostCreated = "post" // only for operators
 	PostEdited  = "post.updated"
 	PostRemoved = "post.deleted"
 
@@ -114,5 +114,5 @@ const (
 	MaxWaitingDeliveries  = 10_000 // per webhook; further ones are dead at once
 	MaxFinishedDeliveries = 100    // newest shown per webhook
 
-	FinishedDeliveries = 7 * 24 * time.Hour // how long they are shown
+	DeliveryRetention = 7 * 24 * time.Hour // how long they are shown
 )

@@ -106,7 +106,7 @@ func (s *Service) exportPosts(ctx context.Context, out *writer, who social.Ident
 
 // exportEdits writes the texts of a post except the first, which is in the post's line.
 func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Identity, p social.ArchivedPost) error {
-	for cut := (social.Cut{Limit: batch}); p.EditedAt != nil; {
+	for cut := (social.PageRequest{Limit: batch}); p.EditedAt != nil; {
 		page, err := s.posts.History(ctx, who, p.ID, cut)
 		if social.KindOf(err) == social.NotFound {
 			return nil // deleted meanwhile
@@ -130,14 +130,14 @@ func (s *Service) exportEdits(ctx context.Context, out *writer, who social.Ident
 }
 
 func (s *Service) exportMarks(ctx context.Context, out *writer, mark social.MarkKind, who social.Identity) error {
-	return exportPages(ctx, out, func(ctx context.Context, cut social.Cut) (page social.Page[string], err error) {
+	return exportPages(ctx, out, func(ctx context.Context, cut social.PageRequest) (page social.Page[string], err error) {
 		page.Items, page.Next, err = s.posts.ArchiveMarks(ctx, mark, who.User, cut.Cursor, cut.Limit)
 		return page, err
 	}, func(post string) any { return markLine{mark, post} })
 }
 
 func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Identity) error {
-	return exportPages(ctx, out, func(ctx context.Context, cut social.Cut) (page social.Page[social.ArchivedVote], err error) {
+	return exportPages(ctx, out, func(ctx context.Context, cut social.PageRequest) (page social.Page[social.ArchivedVote], err error) {
 		page.Items, page.Next, err = s.posts.ArchiveVotes(ctx, who.User, cut.Cursor, cut.Limit)
 		return page, err
 	}, func(v social.ArchivedVote) any { return voteLine{typeVote, v} })
@@ -145,14 +145,14 @@ func (s *Service) exportVotes(ctx context.Context, out *writer, who social.Ident
 
 // exportRelations writes the account's relations to others.
 func (s *Service) exportRelations(ctx context.Context, out *writer, who social.Identity) error {
-	type list func(context.Context, social.Cut) (social.Page[social.User], error)
-	public := func(of func(context.Context, string, social.Cut) (social.Page[social.User], error)) list {
-		return func(ctx context.Context, cut social.Cut) (social.Page[social.User], error) {
+	type list func(context.Context, social.PageRequest) (social.Page[social.User], error)
+	public := func(of func(context.Context, string, social.PageRequest) (social.Page[social.User], error)) list {
+		return func(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
 			return of(ctx, who.User, cut)
 		}
 	}
-	private := func(of func(context.Context, social.Identity, string, social.Cut) (social.Page[social.User], error)) list {
-		return func(ctx context.Context, cut social.Cut) (social.Page[social.User], error) {
+	private := func(of func(context.Context, social.Identity, string, social.PageRequest) (social.Page[social.User], error)) list {
+		return func(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
 			return of(ctx, who, who.User, cut)
 		}
 	}
@@ -181,7 +181,7 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 		if err := out.line(listLine{typeList, l}); err != nil {
 			return err
 		}
-		members := func(ctx context.Context, cut social.Cut) (social.Page[social.User], error) {
+		members := func(ctx context.Context, cut social.PageRequest) (social.Page[social.User], error) {
 			return s.lists.Members(ctx, who, l.ID, cut)
 		}
 		err := exportPages(ctx, out, members, func(u social.User) any { return memberLine{typeMember, l.ID, person{ID: u.ID, Username: u.Username}} })
@@ -193,7 +193,7 @@ func (s *Service) exportLists(ctx context.Context, out *writer, who social.Ident
 }
 
 func (s *Service) ownLists(ctx context.Context, who social.Identity) (lists []social.List, err error) {
-	for cut := (social.Cut{Limit: batch}); ; {
+	for cut := (social.PageRequest{Limit: batch}); ; {
 		page, err := s.lists.List(ctx, who, cut)
 		if err != nil {
 			return nil, err
@@ -206,8 +206,8 @@ func (s *Service) ownLists(ctx context.Context, who social.Identity) (lists []so
 }
 
 // exportPages writes a line for each item of a list.
-func exportPages[T any](ctx context.Context, out *writer, list func(context.Context, social.Cut) (social.Page[T], error), line func(T) any) error {
-	for cut := (social.Cut{Limit: batch}); ; {
+func exportPages[T any](ctx context.Context, out *writer, list func(context.Context, social.PageRequest) (social.Page[T], error), line func(T) any) error {
+	for cut := (social.PageRequest{Limit: batch}); ; {
 		page, err := list(ctx, cut)
 		if err != nil {
 			return err

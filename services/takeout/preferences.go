@@ -27,7 +27,7 @@ func (s *Service) exportPreferences(ctx context.Context, out *writer, who social
 	if err != nil {
 		return err
 	}
-	return exportPages(ctx, out, func(ctx context.Context, _ social.Cut) (page social.Page[string], err error) {
+	return exportPages(ctx, out, func(ctx context.Context, _ social.PageRequest) (page social.Page[string], err error) {
 		page.Items, err = s.posts.FollowedTags(ctx, who)
 		return page, err
 	}, func(tag string) any { return tagLine{typeTag, social.FollowedTag{Tag: tag}} })

@@ -48,11 +48,11 @@ func TestLikesRelationsAndListsAreTakenIntoAnotherNetworkOnce(t *testing.T) {
 			t.Errorf("%s: %+v, %v, want %+v", name, got, err, want)
 		}
 	}
-	all, err := w.lists.List(t.Context(), me, social.Cut{})
+	all, err := w.lists.List(t.Context(), me, social.PageRequest{})
 	if err != nil || len(all.Items) != 1 || all.Items[0].Title != "friends" {
 		t.Fatalf("lists %+v, %v", all.Items, err)
 	}
-	members, err := w.lists.Members(t.Context(), me, all.Items[0].ID, social.Cut{})
+	members, err := w.lists.Members(t.Context(), me, all.Items[0].ID, social.PageRequest{})
 	if err != nil || len(members.Items) != 1 || members.Items[0].ID != others["bob"].User {
 		t.Errorf("members %+v, %v", members.Items, err)
 	}

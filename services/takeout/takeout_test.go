@@ -96,7 +96,7 @@ func (w *world) take(who social.Identity, file string) social.Imported {
 func (w *world) shown(viewer, author social.Identity) []social.Post {
 	w.t.Helper()
 	var all []social.Post
-	for cut := (social.Cut{Limit: 100}); ; {
+	for cut := (social.PageRequest{Limit: 100}); ; {
 		page, err := w.posts.ByAuthor(w.t.Context(), viewer, author.User, social.PostFilter{}, cut)
 		w.must(err)
 		for _, p := range page.Items {
@@ -197,7 +197,7 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 	if err != nil || u.Username != "mia" || u.DisplayName != "mia" || u.Bio != bio || u.Avatar != avatar || u.Header != header || u.Fields == nil || !slices.Equal(*u.Fields, fields) {
 		t.Errorf("profile %+v, %v", u, err)
 	}
-	following, err := w.graph.Following(t.Context(), me.User, social.Cut{})
+	following, err := w.graph.Following(t.Context(), me.User, social.PageRequest{})
 	if err != nil || len(following.Items) != 1 || following.Items[0].ID != other.User {
 		t.Errorf("following %+v, %v", following.Items, err)
 	}
@@ -214,9 +214,9 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 		}
 	}
 	mine := w.shown(me, me)
-	was, err := old.posts.History(t.Context(), ann, first.ID, social.Cut{})
+	was, err := old.posts.History(t.Context(), ann, first.ID, social.PageRequest{})
 	old.must(err)
-	is, err := w.posts.History(t.Context(), me, mine[3].ID, social.Cut{})
+	is, err := w.posts.History(t.Context(), me, mine[3].ID, social.PageRequest{})
 	if err != nil || len(is.Items) != 3 || !slices.Equal(is.Items, was.Items) {
 		t.Errorf("history %+v, %v, want %+v", is.Items, err, was.Items)
 	}

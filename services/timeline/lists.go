@@ -12,7 +12,7 @@ import (
 
 // List lists the posts by members of one of who's lists, as far as who may see them.
 // Others get NotFound.
-func (s *Service) List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	none := social.Page[*social.Post]{}
 	if who.Anonymous() {
 		return none, social.Errorf(social.Unauthenticated, "log in to see your lists")

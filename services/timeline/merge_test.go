@@ -59,7 +59,7 @@ func TestAHomeIsTheUnionOfWhatWasWrittenAndWhatIsMerged(t *testing.T) {
 		}
 		want = newestFirst(want)
 		for _, limit := range []int{7, 40, 100} {
-			home := func(cut social.Cut) (social.Page[*social.Post], error) {
+			home := func(cut social.PageRequest) (social.Page[*social.Post], error) {
 				return f.Home(t.Context(), f.reader, everything, cut)
 			}
 			if got := all(t, home, limit); !slices.Equal(got, want) {
@@ -75,7 +75,7 @@ func TestAHomeIsTheUnionOfWhatWasWrittenAndWhatIsMerged(t *testing.T) {
 // upwards returns all posts newer than an id, newest first.
 func upwards(t *testing.T, get page, id string, limit int) (ids []string) {
 	t.Helper()
-	for cut := (social.Cut{Cursor: "~" + id, Limit: limit}); ; {
+	for cut := (social.PageRequest{Cursor: "~" + id, Limit: limit}); ; {
 		p, err := get(cut)
 		if err != nil {
 			t.Fatal(err)
@@ -102,7 +102,7 @@ func TestAWarmHomeOfManyMergedAuthorsReadsNothingUntilOneOfThemPosts(t *testing.
 	}
 	read := func() (first string, reads int) {
 		before, _ := f.rows.Counts()
-		p, err := f.Home(t.Context(), f.reader, everything, social.Cut{Limit: 10})
+		p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Limit: 10})
 		if err != nil || len(p.Items) != 10 {
 			t.Fatalf("%d posts, %v", len(p.Items), err)
 		}
@@ -126,7 +126,7 @@ func TestWhomTheReaderDoesNotFollowIsNotMerged(t *testing.T) {
 	f.post(t, author, 1000)
 	shows := func(want int) {
 		t.Helper()
-		if p, err := f.Home(t.Context(), f.reader, everything, social.Cut{}); err != nil || len(p.Items) != want {
+		if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || len(p.Items) != want {
 			t.Errorf("%d posts, %v, want %d", len(p.Items), err, want)
 		}
 	}
@@ -150,7 +150,7 @@ func TestAnAuthorOutOfReachIsLeftOutAndTheRestShown(t *testing.T) {
 		}
 		return nil
 	})
-	p, err := f.Home(t.Context(), f.reader, everything, social.Cut{})
+	p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{})
 	if err != nil || len(p.Items) != 1 || p.Items[0].ID != kept {
 		t.Errorf("%v, %v, want %v", p.Items, err, kept)
 	}
@@ -172,7 +172,7 @@ func TestMergedPostsAreCachedOnlyWhileThisNodeLearnsOfTheirChanges(t *testing.T)
 	for i, owned := range []bool{false, false, true, false} { // nothing invalidates the cache here
 		here = owned
 		f.post(t, author, 1000+i)
-		if p, err := f.Home(t.Context(), f.reader, everything, social.Cut{}); err != nil || len(p.Items) != i+1 {
+		if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || len(p.Items) != i+1 {
 			t.Errorf("%d posts, %v, want %d", len(p.Items), err, i+1)
 		}
 	}
@@ -196,7 +196,7 @@ func TestAListShowsWhatItsMembersPostToItsOwner(t *testing.T) {
 		}
 	}
 	get := func(who social.Identity, id string) page {
-		return func(cut social.Cut) (social.Page[*social.Post], error) {
+		return func(cut social.PageRequest) (social.Page[*social.Post], error) {
 			return f.List(t.Context(), who, id, everything, cut)
 		}
 	}
@@ -204,13 +204,13 @@ func TestAListShowsWhatItsMembersPostToItsOwner(t *testing.T) {
 	if got := all(t, get(f.reader, list), 3); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	if _, err := get(social.Identity{User: social.NewID(1, time.UnixMilli(9))}, list)(social.Cut{}); social.KindOf(err) != social.NotFound {
+	if _, err := get(social.Identity{User: social.NewID(1, time.UnixMilli(9))}, list)(social.PageRequest{}); social.KindOf(err) != social.NotFound {
 		t.Errorf("another's list: %v", err)
 	}
-	if _, err := get(f.reader, "no list")(social.Cut{}); social.KindOf(err) != social.NotFound {
+	if _, err := get(f.reader, "no list")(social.PageRequest{}); social.KindOf(err) != social.NotFound {
 		t.Errorf("no list: %v", err)
 	}
-	if _, err := get(social.Identity{}, list)(social.Cut{}); social.KindOf(err) != social.Unauthenticated {
+	if _, err := get(social.Identity{}, list)(social.PageRequest{}); social.KindOf(err) != social.Unauthenticated {
 		t.Errorf("anonymous: %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func New(cfg Config) (*Service, error) {
 
 // Home lists the posts of the accounts that who follows, who's own, and the public posts
 // with hashtags that who follows.
-func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your home timeline")
 	}
@@ -98,7 +98,7 @@ func (s *Service) scanHome(ctx context.Context, reader, after string, older bool
 }
 
 // Mentions lists the posts that mention who, as far as who may see them.
-func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	if who.Anonymous() {
 		return social.Page[*social.Post]{}, social.Errorf(social.Unauthenticated, "log in to see your mentions")
 	}
@@ -109,7 +109,7 @@ func (s *Service) Mentions(ctx context.Context, who social.Identity, f social.Po
 }
 
 // Tagged lists the public posts that have a hashtag, in any of its spellings.
-func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], error) {
+func (s *Service) Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	forms := text.Spellings(tag)
 	if len(forms) == 0 {
 		return social.Page[*social.Post]{}, social.InvalidField("tag", "must be letters, digits and _ in any script, not only digits, and at most %d characters", social.MaxTag)
@@ -141,7 +141,7 @@ func (s *Service) scan(ctx context.Context, r store.Range) ([]string, error) {
 
 // Public lists all public posts except reposts, and returns how many partitions answered:
 // posts of the others are missing.
-func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut) (social.Page[*social.Post], store.Coverage, error) {
+func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error) {
 	var coverage store.Coverage
 	f.Public = true
 	page, err := s.page(ctx, viewer, f, cut, func(ctx context.Context, after string, older bool, limit int) ([]string, error) {
@@ -165,7 +165,7 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 
 type scan = func(ctx context.Context, after string, older bool, limit int) ([]string, error)
 
-func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.Cut, ids scan) (social.Page[*social.Post], error) {
+func (s *Service) page(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.PageRequest, ids scan) (social.Page[*social.Post], error) {
 	f.Unmuted = true
 	f, err := s.posts.Filter(ctx, f)
 	if err != nil {

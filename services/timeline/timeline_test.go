@@ -83,12 +83,12 @@ func (f fixture) fill(t *testing.T, n int) (home, public []string) {
 // everything is a filter that excludes nothing.
 var everything social.PostFilter
 
-type page func(social.Cut) (social.Page[*social.Post], error)
+type page func(social.PageRequest) (social.Page[*social.Post], error)
 
 func all(t *testing.T, get page, limit int) []string {
 	t.Helper()
 	var ids []string
-	cut := social.Cut{Limit: limit}
+	cut := social.PageRequest{Limit: limit}
 	for {
 		p, err := get(cut)
 		if err != nil {
@@ -111,7 +111,7 @@ func TestHomeGivesEveryVisiblePostOnceNewestFirst(t *testing.T) {
 	f := newFixture(t)
 	want, _ := f.fill(t, 100)
 	for _, limit := range []int{1, 10, 40, 100} {
-		got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
+		got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
 			return f.Home(t.Context(), f.reader, everything, cut)
 		}, limit)
 		if !slices.Equal(got, want) {
@@ -129,7 +129,7 @@ func TestAHomeIsOneScanOfItsEntriesAndOneOfWhatIsMerged(t *testing.T) {
 		f.put(t, schema.Home(f.reader.User, id))
 	}
 	before, _ := f.rows.Counts()
-	if p, err := f.Home(t.Context(), f.reader, everything, social.Cut{Limit: 40}); err != nil || len(p.Items) != 40 {
+	if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Limit: 40}); err != nil || len(p.Items) != 40 {
 		t.Fatalf("%d posts, %v", len(p.Items), err)
 	}
 	if after, _ := f.rows.Counts(); after-before != 2 {
@@ -142,7 +142,7 @@ func TestPublicGivesWhatEverybodySeesWhoeverAsks(t *testing.T) {
 	f := newFixture(t)
 	_, want := f.fill(t, 100)
 	for _, viewer := range []social.Identity{{}, f.reader} {
-		got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
+		got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
 			p, coverage, err := f.Public(t.Context(), viewer, everything, cut)
 			if coverage.Asked != servicetest.Partitions || coverage.Answered != coverage.Asked {
 				t.Errorf("coverage %+v", coverage)
@@ -158,18 +158,18 @@ func TestPublicGivesWhatEverybodySeesWhoeverAsks(t *testing.T) {
 func TestHomeNeedsALogInAndGoodCuts(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	if _, err := f.Home(t.Context(), social.Identity{}, everything, social.Cut{}); social.KindOf(err) != social.Unauthenticated {
+	if _, err := f.Home(t.Context(), social.Identity{}, everything, social.PageRequest{}); social.KindOf(err) != social.Unauthenticated {
 		t.Errorf("anonymous: %v", err)
 	}
-	if _, err := f.Home(t.Context(), f.reader, everything, social.Cut{Cursor: "x"}); social.KindOf(err) != social.Invalid {
+	if _, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Cursor: "x"}); social.KindOf(err) != social.Invalid {
 		t.Errorf("garbage cursor: %v", err)
 	}
-	if p, err := f.Home(t.Context(), f.reader, everything, social.Cut{}); err != nil || p.Items == nil || p.Next != "" {
+	if p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); err != nil || p.Items == nil || p.Next != "" {
 		t.Errorf("an empty home: %+v, %v", p, err)
 	}
 	f.put(t, schema.Home(f.reader.User, social.NewID(1, time.UnixMilli(2)))) // what was cached is outdated
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })
-	if _, err := f.Home(t.Context(), f.reader, everything, social.Cut{}); !errors.Is(err, store.ErrUnavailable) {
+	if _, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{}); !errors.Is(err, store.ErrUnavailable) {
 		t.Errorf("unreachable: %v", err)
 	}
 }
@@ -184,7 +184,7 @@ func TestTheNewestPageIsServedFromMemoryUntilHomeChanges(t *testing.T) {
 		f.put(t, schema.Home(f.reader.User, id))
 	}
 	newest := func() []string {
-		p, err := f.Home(t.Context(), f.reader, everything, social.Cut{Limit: 2})
+		p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Limit: 2})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -217,7 +217,7 @@ func TestPagesGoBothWays(t *testing.T) {
 	f := newFixture(t)
 	want, _ := f.fill(t, 100)
 	home := func(cursor string) (ids []string, p social.Page[*social.Post]) {
-		p, err := f.Home(t.Context(), f.reader, everything, social.Cut{Cursor: cursor, Limit: 10})
+		p, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Cursor: cursor, Limit: 10})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -273,7 +273,7 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 		}
 	}
 	span := social.PostFilter{Since: time.UnixMilli(1020), Until: time.UnixMilli(1040)}
-	get := func(cut social.Cut) (social.Page[*social.Post], error) {
+	get := func(cut social.PageRequest) (social.Page[*social.Post], error) {
 		return f.Home(t.Context(), f.reader, span, cut)
 	}
 	for _, limit := range []int{1, 7, 40} {
@@ -281,11 +281,11 @@ func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 			t.Errorf("by %d: %v, want %v", limit, got, want)
 		}
 	}
-	newer, err := get(social.Cut{Cursor: "~" + social.NewID(0, time.UnixMilli(1000)), Limit: 5})
+	newer, err := get(social.PageRequest{Cursor: "~" + social.NewID(0, time.UnixMilli(1000)), Limit: 5})
 	if err != nil || len(newer.Items) != 5 || newer.Items[4].ID != want[19] {
 		t.Errorf("the first of the span: %v, %v", newer.Items, err)
 	}
-	newer, err = get(social.Cut{Cursor: "~" + want[2], Limit: 5})
+	newer, err = get(social.PageRequest{Cursor: "~" + want[2], Limit: 5})
 	if err != nil || len(newer.Items) != 2 || newer.Items[0].ID != want[0] {
 		t.Errorf("the last of the span: %v, %v", newer.Items, err)
 	}
@@ -314,26 +314,26 @@ func TestATagOrMentionsTimelineShowsWhatTheReaderMaySee(t *testing.T) {
 	tagged = append([]string{newer}, tagged...)
 	for _, spelling := range []string{"#GRÖSSE", "#GRÖßE", "größe"} {
 		for _, limit := range []int{1, 10} {
-			if got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
+			if got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
 				return f.Tagged(t.Context(), f.reader, spelling, everything, cut)
 			}, limit); !slices.Equal(got, tagged) {
 				t.Errorf("%s by %d: %v, want %v", spelling, limit, got, tagged)
 			}
 		}
 	}
-	if got := all(t, func(cut social.Cut) (social.Page[*social.Post], error) {
+	if got := all(t, func(cut social.PageRequest) (social.Page[*social.Post], error) {
 		return f.Mentions(t.Context(), f.reader, everything, cut)
 	}, 10); !slices.Equal(got, mentions) {
 		t.Errorf("mentions %v, want %v", got, mentions)
 	}
-	if _, err := f.Mentions(t.Context(), social.Identity{}, everything, social.Cut{}); social.KindOf(err) != social.Unauthenticated {
+	if _, err := f.Mentions(t.Context(), social.Identity{}, everything, social.PageRequest{}); social.KindOf(err) != social.Unauthenticated {
 		t.Errorf("anonymous: %v", err)
 	}
-	if _, err := f.Tagged(t.Context(), f.reader, "not a tag", everything, social.Cut{}); social.KindOf(err) != social.Invalid {
+	if _, err := f.Tagged(t.Context(), f.reader, "not a tag", everything, social.PageRequest{}); social.KindOf(err) != social.Invalid {
 		t.Errorf("not a tag: %v", err)
 	}
 	for _, cursor := range []string{"~", "~x", "x", "~~"} {
-		if _, err := f.Home(t.Context(), f.reader, everything, social.Cut{Cursor: cursor}); social.KindOf(err) != social.Invalid {
+		if _, err := f.Home(t.Context(), f.reader, everything, social.PageRequest{Cursor: cursor}); social.KindOf(err) != social.Invalid {
 			t.Errorf("cursor %q: %v", cursor, err)
 		}
 	}

@@ -109,7 +109,7 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 
 // LogIns returns the log-ins of who's account that have not ended, and the apps that it has
 // authorized, newest first.
-func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.LogIn], error) {
+func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	if who.Anonymous() {
 		return social.Page[social.LogIn]{}, errNoSession
 	}

@@ -35,7 +35,7 @@ func (f fixture) known(t testing.TB, token string) social.Identity {
 // devices returns the names of the listed log-ins; the own one has a star.
 func (f fixture) devices(t testing.TB, who social.Identity) string {
 	t.Helper()
-	page, err := f.LogIns(t.Context(), who, social.Cut{})
+	page, err := f.LogIns(t.Context(), who, social.PageRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestARenewedTokenIsOfTheSameLogIn(t *testing.T) {
 	if got, want := f.devices(t, who), " phone*"; got != want {
 		t.Errorf("listed are%s, want%s", got, want)
 	}
-	page, err := f.LogIns(t.Context(), who, social.Cut{})
+	page, err := f.LogIns(t.Context(), who, social.PageRequest{})
 	if err != nil || !page.Items[0].RenewedAt.Equal(f.clock.now()) || !page.Items[0].CreatedAt.Equal(social.TimeOf(who.TokenID)) {
 		t.Errorf("listed is %+v, %v", page.Items, err)
 	}
@@ -138,7 +138,7 @@ func TestTheListOfLogInsIsBoundedAndReadInPages(t *testing.T) {
 	}
 	f.known(t, first.Token)
 	seen, current := map[string]bool{}, 0
-	for cut := (social.Cut{Limit: 7}); ; {
+	for cut := (social.PageRequest{Limit: 7}); ; {
 		page, err := f.LogIns(t.Context(), own, cut)
 		if err != nil {
 			t.Fatal(err)

@@ -224,7 +224,7 @@ func decodeAll(ids []string, rows []crdt.Row) ([]social.User, error) {
 }
 
 // List returns all users, newest first, and how many partitions answered.
-func (s *Service) List(ctx context.Context, cut social.Cut) (social.Page[social.User], store.Coverage, error) {
+func (s *Service) List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	var coverage store.Coverage
 	var entries []store.Entry
 	page, err := schema.List[social.User]{

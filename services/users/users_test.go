@@ -372,7 +372,7 @@ func TestListGivesAllUsersNewestFirst(t *testing.T) {
 		f.clock.pass(time.Second)
 	}
 	var got []string
-	cut := social.Cut{Limit: 3}
+	cut := social.PageRequest{Limit: 3}
 	for {
 		page, coverage, err := f.List(t.Context(), cut)
 		if err != nil || coverage.Answered != coverage.Asked {

@@ -75,7 +75,7 @@ func known(event string, operators bool) bool {
 	switch event {
 	case social.EveryNotification, social.PostEdited, social.PostRemoved:
 		return true
-	case social.PostMade:
+	case social.PostCreated:
 		return operators
 	}
 	return slices.Contains(social.WebhookKinds(operators), event)

@@ -57,14 +57,14 @@ func testDelivery(id string) social.WebhookDelivery {
 
 // Deliveries lists the deliveries to one of who's webhooks, newest first: the pending
 // ones, and about social.MaxFinishedDeliveries of those that finished in the last
-// social.FinishedDeliveries. It omits those of which who may not see what they tell. If
+// social.DeliveryRetention. It omits those of which who may not see what they tell. If
 // state is not empty, it lists only those in that state.
-func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.Cut) (social.Page[social.WebhookDelivery], error) {
+func (s *Service) Deliveries(ctx context.Context, who social.Identity, id string, state social.DeliveryState, cut social.PageRequest) (social.Page[social.WebhookDelivery], error) {
 	if _, err := s.hook(ctx, who, id); err != nil {
 		return social.Page[social.WebhookDelivery]{Items: []social.WebhookDelivery{}}, err
 	}
 	rows := map[string]crdt.Row{}
-	oldest := s.cfg.Now().Add(-social.FinishedDeliveries)
+	oldest := s.cfg.Now().Add(-social.DeliveryRetention)
 	return schema.List[social.WebhookDelivery]{
 		Scan: func(ctx context.Context, after string, limit int) ([]string, error) {
 			entries, err := s.cfg.Rows.Scan(ctx, schema.WebhookDeliveries(who.User, id, after, true, limit))

@@ -77,7 +77,7 @@ func TestAnEventNamesItsRecipient(t *testing.T) {
 			{account.User, social.PostEdited, account.User, schema.Matter{Post: p}},
 			{account.User, social.PostRemoved, account.User, schema.Matter{Post: p}},
 			{social.Operators, "like", ada, schema.Matter{User: ada}},
-			{social.Operators, social.PostMade, "", schema.Matter{Post: p}},
+			{social.Operators, social.PostCreated, "", schema.Matter{Post: p}},
 			{social.Operators, social.PostRemoved, "", schema.Matter{Post: p}},
 		} {
 			w.who.User = c.who
@@ -105,8 +105,8 @@ func TestOperatorsAndAccountsGetWhatIsTheirs(t *testing.T) {
 		user, event string
 		ok          bool
 	}{
-		{"", social.PostMade, false}, {"", "friend_request", true}, {"", social.PostEdited, true},
-		{social.Operators, social.PostMade, true}, {social.Operators, "friend_request", false}, {social.Operators, "*", true},
+		{"", social.PostCreated, false}, {"", "friend_request", true}, {"", social.PostEdited, true},
+		{social.Operators, social.PostCreated, true}, {social.Operators, "friend_request", false}, {social.Operators, "*", true},
 	} {
 		w := newWorld(t)
 		if c.user != "" {
@@ -125,7 +125,7 @@ var _ webhooks.Content = (*world)(nil)
 func TestEveryNotificationIsNoOtherEvent(t *testing.T) {
 	t.Parallel()
 	all := social.Webhook{Events: []string{social.EveryNotification}}
-	for _, event := range []string{social.PostMade, social.PostEdited, social.PostRemoved, social.MessageEvent + "news"} {
+	for _, event := range []string{social.PostCreated, social.PostEdited, social.PostRemoved, social.MessageEvent + "news"} {
 		if all.Wants(event) || slices.Contains(social.NotificationKinds(), social.NotificationKind(event)) {
 			t.Errorf("* stands for %s", event)
 		}

@@ -160,7 +160,7 @@ func (s *sender) body(ctx context.Context, user string, h social.Webhook, id str
 	if err != nil || data[0] == nil {
 		return nil, "", err
 	}
-	act = social.ActOf(data[0])
+	act = social.NotificationDedupKey(data[0])
 	if user == social.Operators {
 		user = d.Matter.User
 		if act != "" {
@@ -177,7 +177,7 @@ func (s *sender) wasSent(ctx context.Context, key store.Key, act string) (bool, 
 	entries, err := s.Rows.Scan(ctx, schema.WebhookDeliveries(user, webhook, "", true, maxCompared))
 	for _, e := range entries {
 		d, err := schema.DecodeDelivery(e.Row)
-		if err == nil && e.Key != key && d.Progress.Act == act && s.Now().Sub(d.Progress.Finished) < social.ActTime {
+		if err == nil && e.Key != key && d.Progress.Act == act && s.Now().Sub(d.Progress.Finished) < social.NotificationDedupWindow {
 			return true, nil
 		}
 	}
@@ -258,7 +258,7 @@ func (s *sender) remove(ctx context.Context, key store.Key, outcome string) erro
 func (s *sender) sweep(ctx context.Context, key store.Key) error {
 	user, webhook, _ := schema.SplitWebhook(key)
 	entries, err := s.Rows.Scan(ctx, schema.WebhookDeliveries(user, webhook, "", true, social.MaxWaitingDeliveries+maxSwept))
-	oldest := s.Now().Add(-social.FinishedDeliveries)
+	oldest := s.Now().Add(-social.DeliveryRetention)
 	var ms []store.Mutation
 	finished := 0
 	for _, e := range entries {

@@ -387,7 +387,7 @@ func TestOnlyTheNewestOfWhatIsFinishedIsKept(t *testing.T) {
 			t.Errorf("%d are kept, %v", len(entries), err)
 		}
 		stop()
-		rest(social.FinishedDeliveries)
+		rest(social.DeliveryRetention)
 		if got := w.deliveries(h, ""); len(got) != 0 {
 			t.Error(fmt.Sprint(len(got), " are shown after a week"))
 		}

@@ -90,7 +90,7 @@ func TestAnAccountHasTenWebhooksAtMostAndOnlyItsOwn(t *testing.T) {
 	if _, err := w.service.Get(ctx, social.Identity{}, first.ID); social.KindOf(err) != social.Unauthenticated {
 		t.Errorf("a visitor reads it: %v", err)
 	}
-	page, err := w.service.List(ctx, w.who, social.Cut{Limit: 3})
+	page, err := w.service.List(ctx, w.who, social.PageRequest{Limit: 3})
 	if err != nil || len(page.Items) != 3 || page.Items[0].ID != first.ID || page.Items[0].Secret != "" || page.Next == "" {
 		t.Errorf("the list is %+v, %v", page, err)
 	}

@@ -120,7 +120,7 @@ func (s *Service) hook(ctx context.Context, who social.Identity, id string) (sch
 }
 
 // List lists who's webhooks, oldest first.
-func (s *Service) List(ctx context.Context, who social.Identity, cut social.Cut) (social.Page[social.Webhook], error) {
+func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Webhook], error) {
 	if who.Anonymous() {
 		return social.Page[social.Webhook]{Items: []social.Webhook{}}, anonymous()
 	}

@@ -153,7 +153,7 @@ func (w *world) run(n node) (stop func()) {
 
 func (w *world) deliveries(h social.Webhook, state social.DeliveryState) []social.WebhookDelivery {
 	w.t.Helper()
-	page, err := w.service.Deliveries(context.Background(), w.who, h.ID, state, social.Cut{})
+	page, err := w.service.Deliveries(context.Background(), w.who, h.ID, state, social.PageRequest{})
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -256,7 +256,7 @@ func find(held []Held, id store.BlockID) (int, bool) {
 
 // stores reports whether this node is an owner of a partition, or is becoming one.
 func (s *Store) stores(r *ring.Ring, p store.Partition) bool {
-	return r.Owns(s.self, p) || slices.Contains(r.Coming(p), s.self)
+	return r.Owns(s.self, p) || slices.Contains(r.FutureOwners(p), s.self)
 }
 
 // fetch gets a block that this node should have. It returns only the error of ctx.

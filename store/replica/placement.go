@@ -54,7 +54,7 @@ func newPlacement(r *ring.Ring, self p2p.NodeID) *placement {
 	sets := map[string]*ownerSet{}
 	for i := range n {
 		p := store.Partition(i)
-		owners, coming := r.Owners(p), r.Coming(p)
+		owners, coming := r.Owners(p), r.FutureOwners(p)
 		pl.own[i] = slices.Contains(owners, self)
 		pl.hold[i] = pl.own[i] || slices.Contains(coming, self)
 		key := joinIDs(owners) + "|" + joinIDs(coming)

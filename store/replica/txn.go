@@ -293,7 +293,7 @@ func (d *delta) change(rows []*staged, ms []store.Mutation) (changed []*staged) 
 			bare = change
 		}
 		if m.Ends != nil {
-			change = change.EndingOnly(m.Ends)
+			change = change.RemovingOnly(m.Ends)
 		}
 		if !change.IsZero() {
 			d.rows, changed = append(d.rows, store.Entry{Key: m.Key, Row: change}), append(changed, r)

@@ -20,8 +20,8 @@
 // # Transitions
 //
 // Owners count for reads and acknowledgements. They are chosen among the members that are
-// Active or Leaving. Joining members, and the successors of Leaving ones, are Coming:
-// they receive every write while they copy the earlier data. The Coming members of a
+// Active or Leaving. Joining members, and the successors of Leaving ones, are FutureOwners:
+// they receive every write while they copy the earlier data. The future owners of a
 // partition are all that may own it, in whatever order the current joins and leaves end,
 // so no member becomes an owner without having been told to prepare. The price is that
 // each of several joining members prepares as if it joined alone, and copies more than it

@@ -197,8 +197,8 @@ func TestASettledViewHasNobodyUnderWay(t *testing.T) {
 		}
 		r := ring.New(settled)
 		for _, p := range partitions(r) {
-			if len(r.Coming(p)) > 0 {
-				t.Fatalf("%v are coming to partition %d", r.Coming(p), p)
+			if len(r.FutureOwners(p)) > 0 {
+				t.Fatalf("%v are coming to partition %d", r.FutureOwners(p), p)
 			}
 		}
 	})

@@ -94,10 +94,10 @@ func (r *Ring) slotBits() uint8 { return maxPartitionBits - r.view.cluster.Parti
 // the slice.
 func (r *Ring) Owners(p store.Partition) []p2p.NodeID { return r.owners[p] }
 
-// Coming returns the members, other than the owners, that may own p once the current
+// FutureOwners returns the members, other than the owners, that may own p once the current
 // joins and leaves have ended. They receive every write of p too. The caller must not
 // modify the slice.
-func (r *Ring) Coming(p store.Partition) []p2p.NodeID { return r.coming[p] }
+func (r *Ring) FutureOwners(p store.Partition) []p2p.NodeID { return r.coming[p] }
 
 // Ranked returns all members that can store data, in the order in which they would own p. The
 // owners come first, unless zones or joins and leaves have it otherwise.

@@ -131,7 +131,7 @@ func TestOnlyActiveAndLeavingMembersOfSomeWeightOwn(t *testing.T) {
 }
 
 // In whatever order the current joins and leaves end, every new owner was an owner or
-// Coming when they began.
+// a future owner when they began.
 func TestEveryOwnerToBeIsComing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -150,7 +150,7 @@ func TestEveryOwnerToBeIsComing(t *testing.T) {
 		after := ring.New(v)
 		for _, p := range partitions(after) {
 			for _, id := range after.Owners(p) {
-				if !before.Owns(id, p) && !slices.Contains(before.Coming(p), id) {
+				if !before.Owns(id, p) && !slices.Contains(before.FutureOwners(p), id) {
 					t.Fatalf("partition %d: %s owns it unprepared", p, id)
 				}
 			}
@@ -165,17 +165,17 @@ func TestComingMembersAreTheOnesThatWillOwn(t *testing.T) {
 	v = with(v, node(0), ring.Leaving)
 	now, joined := ring.New(v), ring.New(with(v, node(9), ring.Active))
 	for _, p := range partitions(now) {
-		if slices.Contains(now.Coming(p), node(0)) || slices.ContainsFunc(now.Coming(p), func(id p2p.NodeID) bool { return now.Owns(id, p) }) {
-			t.Fatalf("partition %d: owners %v, coming %v", p, now.Owners(p), now.Coming(p))
+		if slices.Contains(now.FutureOwners(p), node(0)) || slices.ContainsFunc(now.FutureOwners(p), func(id p2p.NodeID) bool { return now.Owns(id, p) }) {
+			t.Fatalf("partition %d: owners %v, coming %v", p, now.Owners(p), now.FutureOwners(p))
 		}
-		if joined.Owns(node(9), p) && !slices.Contains(now.Coming(p), node(9)) {
+		if joined.Owns(node(9), p) && !slices.Contains(now.FutureOwners(p), node(9)) {
 			t.Fatalf("partition %d: the joiner will own it and is not coming", p)
 		}
 	}
 	settled := ring.New(cluster(4, nil))
 	for _, p := range partitions(settled) {
-		if len(settled.Coming(p)) > 0 {
-			t.Fatalf("partition %d: %v are coming though nothing is under way", p, settled.Coming(p))
+		if len(settled.FutureOwners(p)) > 0 {
+			t.Fatalf("partition %d: %v are coming though nothing is under way", p, settled.FutureOwners(p))
 		}
 	}
 }

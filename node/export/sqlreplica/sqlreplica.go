@@ -19,7 +19,7 @@ import (
 )
 
 // Feed is the change feed of a node. Client.Changes implements it.
-type Feed func(ctx context.Context, f client.Following, take func(client.Change) error) error
+type Feed func(ctx context.Context, f client.FeedOptions, take func(client.Change) error) error
 
 // database is a SQL database. Its statements have ? for each value.
 type database interface {
@@ -116,7 +116,7 @@ func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 	}
 	m.waiting, m.changes, m.rows, m.next = m.waiting[:0], 0, 0, m.cursor
 	m.progress.Behind = 1 // at least, until the node says it
-	err := feed(ctx, client.Following{After: m.cursor, Direct: m.direct, Once: once}, func(c client.Change) error {
+	err := feed(ctx, client.FeedOptions{After: m.cursor, Direct: m.direct, Once: once}, func(c client.Change) error {
 		if err := m.take(ctx, c); err != nil {
 			return failure(err)
 		}

@@ -22,7 +22,7 @@ type script struct {
 	after string // of the last call
 }
 
-func (s *script) changes(_ context.Context, f client.Following, take func(client.Change) error) error {
+func (s *script) changes(_ context.Context, f client.FeedOptions, take func(client.Change) error) error {
 	s.after = f.After
 	for _, c := range s.lines {
 		if err := take(c); err != nil {

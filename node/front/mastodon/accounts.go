@@ -20,8 +20,8 @@ func (f *Front) accountRoutes() {
 type userPage = social.Page[social.User]
 
 // accountList answers with a page of a list of accounts, newest account first.
-func (c *call) accountList(fetch func(social.Cut) (userPage, error)) ([]*account, error) {
-	users, err := pageByID(c, accountPage, func(u social.User) string { return u.ID }, func(cut social.Cut) (userPage, error) {
+func (c *call) accountList(fetch func(social.PageRequest) (userPage, error)) ([]*account, error) {
+	users, err := pageByID(c, accountPage, func(u social.User) string { return u.ID }, func(cut social.PageRequest) (userPage, error) {
 		cut.NewestFirst = true
 		return fetch(cut)
 	})
@@ -32,9 +32,9 @@ func (c *call) accountList(fetch func(social.Cut) (userPage, error)) ([]*account
 }
 
 // accountsOf lists the accounts related to the post or account of the path, as the viewer sees them.
-func accountsOf(list func(context.Context, social.Identity, string, social.Cut) (userPage, error)) handler {
+func accountsOf(list func(context.Context, social.Identity, string, social.PageRequest) (userPage, error)) handler {
 	return func(c *call) (any, error) {
-		return c.accountList(func(cut social.Cut) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
+		return c.accountList(func(cut social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
 	}
 }
 
@@ -100,7 +100,7 @@ func (f *Front) getAccounts(c *call) (any, error) {
 
 // directory lists the accounts that may be found, newest first.
 func (f *Front) directory(c *call) (any, error) {
-	users, err := pageByOffset(c, accountPage, func(cut social.Cut) (userPage, error) {
+	users, err := pageByOffset(c, accountPage, func(cut social.PageRequest) (userPage, error) {
 		page, _, err := f.Users.List(c.ctx, cut)
 		if err == nil {
 			page.Items, err = f.Graph.Discoverable(c.ctx, c.who, page.Items)

@@ -106,7 +106,7 @@ func TestTheCommunitysRulesAndLimitsApply(t *testing.T) {
 	post := ada.publish("rude")
 	bob.post("/api/v1/reports", object{"account_id": ada.id, "status_ids": []string{post}, "category": "spam"}).has("target_account.id", ada.id, "category", "spam")
 	bob.try("POST", "/api/v1/reports", object{"account_id": bob.id, "status_ids": []string{post}}).is(404)
-	if open := must(operator.Reports(t.Context(), social.ReportOpen, social.Cut{})).Items; !slices.ContainsFunc(open, func(r social.Report) bool { return r.Post == post }) {
+	if open := must(operator.Reports(t.Context(), social.ReportOpen, social.PageRequest{})).Items; !slices.ContainsFunc(open, func(r social.Report) bool { return r.Post == post }) {
 		t.Errorf("the reports are %+v", open)
 	}
 

@@ -19,7 +19,7 @@ var errIncomplete = social.Errorf(social.Unavailable, "some of the data for this
 
 // fetchComplete returns a page for which everything could be read. Services leave out what is in
 // unreachable partitions. This API cannot say so, and an app would page past the gap for good.
-func fetchComplete[T any](c *call, cut social.Cut, fetch func(social.Cut) (social.Page[T], error)) (social.Page[T], error) {
+func fetchComplete[T any](c *call, cut social.PageRequest, fetch func(social.PageRequest) (social.Page[T], error)) (social.Page[T], error) {
 	request, deadline := store.RequestOf(c.ctx), time.Now().Add(retryWithin)
 	for pause := firstPause; ; pause *= 2 {
 		before := request.Gaps()

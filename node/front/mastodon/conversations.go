@@ -44,14 +44,14 @@ func (f *Front) conversationRoutes() {
 }
 
 // fetchConversations adds the cursor for newer items to the service's list, which only pages downwards.
-func (c *call) fetchConversations(cut social.Cut) (social.Page[talk], error) {
+func (c *call) fetchConversations(cut social.PageRequest) (social.Page[talk], error) {
 	above, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	if !newer {
 		return c.f.Conversations.List(c.ctx, c.who, cut)
 	}
 	var found []talk
 	for next := ""; ; {
-		page, err := c.f.Conversations.List(c.ctx, c.who, social.Cut{Limit: social.MaxPage, Cursor: next})
+		page, err := c.f.Conversations.List(c.ctx, c.who, social.PageRequest{Limit: social.MaxPage, Cursor: next})
 		found = append(found, slices.DeleteFunc(page.Items, func(t talk) bool { return t.LastPost.ID <= above })...)
 		if next = page.Next; err != nil || next <= above {
 			return social.Page[talk]{Items: found[max(len(found)-cut.Limit, 0):], Next: above}, err

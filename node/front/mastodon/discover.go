@@ -10,7 +10,7 @@ func (f *Front) discoveryRoutes() {
 }
 
 func (f *Front) trendingTags(c *call) (any, error) {
-	trending, err := pageByOffset(c, social.DefaultTrends, func(social.Cut) (social.Page[social.TrendingTag], error) {
+	trending, err := pageByOffset(c, social.DefaultTrends, func(social.PageRequest) (social.Page[social.TrendingTag], error) {
 		all, _, err := f.Trends.Tags(c.ctx, social.MaxPage)
 		return social.Page[social.TrendingTag]{Items: all}, err
 	})
@@ -26,7 +26,7 @@ func (f *Front) trendingTags(c *call) (any, error) {
 
 // suggested returns accounts that those whom the viewer follows follow.
 func (c *call) suggested() ([]*account, error) {
-	found, err := pageByOffset(c, accountPage, func(cut social.Cut) (social.Page[social.Suggestion], error) {
+	found, err := pageByOffset(c, accountPage, func(cut social.PageRequest) (social.Page[social.Suggestion], error) {
 		return c.f.Graph.Suggestions(c.ctx, c.who, c.who.User, cut)
 	})
 	if err != nil {

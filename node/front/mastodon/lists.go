@@ -9,7 +9,7 @@ import (
 
 func (f *Front) listRoutes() {
 	f.handle("GET /api/v1/lists", member, "read:lists", func(c *call) (any, error) {
-		page, err := f.Lists.List(c.ctx, c.who, social.Cut{Limit: social.MaxLists})
+		page, err := f.Lists.List(c.ctx, c.who, social.PageRequest{Limit: social.MaxLists})
 		return renderLists(page.Items, err)
 	})
 	f.handle("GET /api/v1/accounts/{id}/lists", member, "read:lists", func(c *call) (any, error) {
@@ -81,7 +81,7 @@ func (f *Front) updateList(c *call) (any, error) {
 }
 
 func (f *Front) listMembers(c *call) (any, error) {
-	fetch := func(cut social.Cut) (userPage, error) { return f.Lists.Members(c.ctx, c.who, c.id(), cut) }
+	fetch := func(cut social.PageRequest) (userPage, error) { return f.Lists.Members(c.ctx, c.who, c.id(), cut) }
 	if c.param("limit") != "0" { // which asks for all
 		return c.accountList(fetch)
 	}

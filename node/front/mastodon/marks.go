@@ -92,7 +92,7 @@ func (f *Front) saved(kind social.MarkKind) handler {
 		if err != nil {
 			return nil, err
 		}
-		cut, since := social.Cut{Limit: p.Limit}, ""
+		cut, since := social.PageRequest{Limit: p.Limit}, ""
 		switch {
 		case p.MinID != "":
 			cut.Cursor = newerCursor + idAtOrBelow(p.MinID)

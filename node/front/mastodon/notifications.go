@@ -84,7 +84,7 @@ func (c *call) findNotifications(q social.NotificationQuery) ([]inboxItem, error
 			c.params[name] = c.notificationID(bound, last)
 		}
 	}
-	return pageByID(c, notificationPage, func(n inboxItem) string { return n.ID }, func(cut social.Cut) (social.Page[inboxItem], error) {
+	return pageByID(c, notificationPage, func(n inboxItem) string { return n.ID }, func(cut social.PageRequest) (social.Page[inboxItem], error) {
 		page, err := c.f.Notifications.Find(c.ctx, c.who, q, cut)
 		return page.Page, err
 	})

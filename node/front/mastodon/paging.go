@@ -60,12 +60,12 @@ const newerCursor = "~"
 
 // pageByID returns the page that a request asks for of a list that is sorted by id, newest
 // first, and has the cursors of schema.Timeline. It sets the Link header.
-func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(social.Cut) (social.Page[T], error)) ([]T, error) {
+func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	p, err := c.paging(size)
 	if err != nil {
 		return nil, err
 	}
-	cut, above, below := social.Cut{Limit: p.Limit}, "", ""
+	cut, above, below := social.PageRequest{Limit: p.Limit}, "", ""
 	if p.MaxID != "" {
 		below = idAtOrAbove(p.MaxID)
 		cut.Cursor = below
@@ -103,7 +103,7 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 
 // stoppedAt returns the id at which a service stopped looking for the items of a page that is
 // not full, or "" if the page is full or the list has ended.
-func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.Cut) string {
+func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.PageRequest) string {
 	newest, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	switch {
 	case len(page.Items) >= cut.Limit:
@@ -121,7 +121,7 @@ func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.Cut) st
 
 // mergePages returns the page of the union of several lists, given the page of each. It ends where
 // the first of them stopped, because that list may have further items.
-func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Cut) social.Page[T] {
+func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.PageRequest) social.Page[T] {
 	newer := strings.HasPrefix(cut.Cursor, newerCursor)
 	beyond := func(a, b string) bool { return newer && a > b || !newer && a < b }
 	var all []T
@@ -146,7 +146,7 @@ func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Cut
 
 // cutOut returns a page of items that are in memory, in any order and with repetitions, as
 // pageByID expects it.
-func cutOut[T any](items []T, id func(T) string, cut social.Cut) (page social.Page[T]) {
+func cutOut[T any](items []T, id func(T) string, cut social.PageRequest) (page social.Page[T]) {
 	bound, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	items = slices.SortedFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(id(b), id(a)) })
 	items = slices.CompactFunc(items, func(a, b T) bool { return id(a) == id(b) })
@@ -165,8 +165,8 @@ func cutOut[T any](items []T, id func(T) string, cut social.Cut) (page social.Pa
 const maxPages = 10
 
 // collect returns the first n items of a list, or as many as maxPages pages have.
-func collect[T any](n int, fetch func(social.Cut) (social.Page[T], error)) (items []T, _ error) {
-	cut := social.Cut{Limit: min(n, social.MaxPage)}
+func collect[T any](n int, fetch func(social.PageRequest) (social.Page[T], error)) (items []T, _ error) {
+	cut := social.PageRequest{Limit: min(n, social.MaxPage)}
 	for range maxPages {
 		page, err := fetch(cut)
 		if err != nil {
@@ -175,13 +175,13 @@ func collect[T any](n int, fetch func(social.Cut) (social.Page[T], error)) (item
 		if items = append(items, page.Items...); len(items) >= n || page.Next == "" {
 			break
 		}
-		cut = social.Cut{Cursor: page.Next, Limit: social.MaxPage}
+		cut = social.PageRequest{Cursor: page.Next, Limit: social.MaxPage}
 	}
 	return items[:min(n, len(items))], nil
 }
 
 // pageByOffset returns the page that a request asks for with offset and limit.
-func pageByOffset[T any](c *call, size pageSize, fetch func(social.Cut) (social.Page[T], error)) ([]T, error) {
+func pageByOffset[T any](c *call, size pageSize, fetch func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	var in struct {
 		Offset int `param:"offset"`
 	}
@@ -195,7 +195,7 @@ func pageByOffset[T any](c *call, size pageSize, fetch func(social.Cut) (social.
 	if in.Offset >= maxPages*social.MaxPage {
 		return nil, nil
 	}
-	items, err := collect(in.Offset+p.Limit, func(cut social.Cut) (social.Page[T], error) { return fetchComplete(c, cut, fetch) })
+	items, err := collect(in.Offset+p.Limit, func(cut social.PageRequest) (social.Page[T], error) { return fetchComplete(c, cut, fetch) })
 	return items[min(in.Offset, len(items)):], err
 }
 

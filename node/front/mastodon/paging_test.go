@@ -22,7 +22,7 @@ func TestAMergedPageEndsWhereOneOfItsListsStoppedLooking(t *testing.T) {
 		{"newer, none found yet", "~1", []page{{Prev: "~5"}, {Items: []string{"7"}, Next: "7", Prev: "~7"}}, page{Prev: "~5"}},
 		{"newer, both ended", "~1", []page{{Prev: "~1"}, {Items: []string{"7"}, Next: "7", Prev: "~7"}}, page{Items: []string{"7"}, Next: "7"}},
 	} {
-		got := mergePages(c.pages, func(id string) string { return id }, social.Cut{Cursor: c.cursor, Limit: 4})
+		got := mergePages(c.pages, func(id string) string { return id }, social.PageRequest{Cursor: c.cursor, Limit: 4})
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
 		}

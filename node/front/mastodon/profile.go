@@ -59,7 +59,7 @@ func (f *Front) ownAccount(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	requests, err := f.Graph.FollowRequests(c.ctx, c.who, u.ID, social.Cut{})
+	requests, err := f.Graph.FollowRequests(c.ctx, c.who, u.ID, social.PageRequest{})
 	own := credentialAccount{
 		account: a, Role: role{accountRole: cmp.Or(roles[u.Role], everyone), Permissions: "0", Highlighted: len(a.Roles) > 0},
 		Source: accountSource{

@@ -128,9 +128,9 @@ func (f *Front) approve(c *call) (any, error) {
 }
 
 // ownRelations lists a relation that only the token's account may see.
-func ownRelations(list func(context.Context, social.Identity, string, social.Cut) (userPage, error)) handler {
+func ownRelations(list func(context.Context, social.Identity, string, social.PageRequest) (userPage, error)) handler {
 	return func(c *call) (any, error) {
-		return c.accountList(func(cut social.Cut) (userPage, error) { return list(c.ctx, c.who, c.who.User, cut) })
+		return c.accountList(func(cut social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.who.User, cut) })
 	}
 }
 
@@ -151,7 +151,7 @@ func (f *Front) familiarFollowers(c *call) (any, error) {
 		Accounts []*account `json:"accounts"`
 	}, len(users))
 	for i, u := range users {
-		page, err := f.Graph.Familiar(c.ctx, c.who, u.ID, social.Cut{Limit: maxFamiliar})
+		page, err := f.Graph.Familiar(c.ctx, c.who, u.ID, social.PageRequest{Limit: maxFamiliar})
 		if all[i].ID = u.ID; err == nil {
 			all[i].Accounts, err = c.accounts(page.Items)
 		}

@@ -73,14 +73,14 @@ const maxScheduled = 300
 
 func (f *Front) listScheduled(c *call) (any, error) {
 	// The queue is in the order of publication, and apps page by id.
-	waiting, err := collect(maxScheduled, func(cut social.Cut) (social.Page[social.Job], error) {
+	waiting, err := collect(maxScheduled, func(cut social.PageRequest) (social.Page[social.Job], error) {
 		return f.Jobs.List(c.ctx, c.who, social.PostsQueue, social.JobWaiting, cut)
 	})
 	if err != nil {
 		return nil, err
 	}
 	id := func(job social.Job) string { return job.ID }
-	jobs, err := pageByID(c, statusPage, id, func(cut social.Cut) (social.Page[social.Job], error) { return cutOut(waiting, id, cut), nil })
+	jobs, err := pageByID(c, statusPage, id, func(cut social.PageRequest) (social.Page[social.Job], error) { return cutOut(waiting, id, cut), nil })
 	if err != nil {
 		return nil, err
 	}

@@ -91,7 +91,7 @@ func (c *call) findAccounts(in searchInput, size pageSize) ([]*account, error) {
 	if name == "" || strings.Contains(name, "@") { // of another server
 		return nil, nil
 	}
-	users, err := pageByOffset(c, size, func(cut social.Cut) (userPage, error) {
+	users, err := pageByOffset(c, size, func(cut social.PageRequest) (userPage, error) {
 		return c.f.Search.UsersByName(c.ctx, c.who, name, in.Following, cut)
 	})
 	if err != nil {
@@ -116,7 +116,7 @@ func (c *call) findStatuses(in searchInput) ([]*status, error) {
 		above = idAtOrBelow(lower)
 		query.Since = social.TimeOf(above)
 	}
-	posts, err := pageByOffset(c, statusPage, func(cut social.Cut) (postPage, error) {
+	posts, err := pageByOffset(c, statusPage, func(cut social.PageRequest) (postPage, error) {
 		found, _, err := c.f.Search.Posts(c.ctx, c.who, query, cut)
 		page := postPage{Next: found.Next}
 		for _, hit := range found.Items {
@@ -133,7 +133,7 @@ func (c *call) findStatuses(in searchInput) ([]*status, error) {
 }
 
 func (c *call) findTags(in searchInput) ([]tag, error) {
-	found, err := pageByOffset(c, statusPage, func(cut social.Cut) (social.Page[social.TagFinding], error) {
+	found, err := pageByOffset(c, statusPage, func(cut social.PageRequest) (social.Page[social.TagFinding], error) {
 		page, _, err := c.f.Search.Tags(c.ctx, social.Search{Query: in.Query}, cut)
 		return page, unlessNoMatch(err)
 	})

@@ -50,7 +50,7 @@ const maxThreadPages = 5
 
 func (f *Front) getContext(c *call) (any, error) {
 	var ancestors, descendants []*social.Post
-	cut := social.Cut{Limit: social.MaxPage}
+	cut := social.PageRequest{Limit: social.MaxPage}
 	for range maxThreadPages {
 		thread, err := f.Posts.Thread(c.ctx, c.who, c.id(), cut)
 		if err != nil {
@@ -91,7 +91,7 @@ func (f *Front) getHistory(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	versions, err := f.Posts.History(c.ctx, c.who, p.ID, social.Cut{Limit: social.MaxPage})
+	versions, err := f.Posts.History(c.ctx, c.who, p.ID, social.PageRequest{Limit: social.MaxPage})
 	var edits []statusEdit
 	for _, v := range slices.Backward(versions.Items) {
 		edits = append(edits, statusEdit{

@@ -21,7 +21,7 @@ type postPage = social.Page[*social.Post]
 func postID(p *social.Post) string { return p.ID }
 
 // timeline answers with a page of a list of posts that is sorted by id.
-func (c *call) timeline(fetch func(social.Cut) (postPage, error)) (rawJSON, error) {
+func (c *call) timeline(fetch func(social.PageRequest) (postPage, error)) (rawJSON, error) {
 	posts, err := pageByID(c, statusPage, postID, fetch)
 	if err != nil {
 		return nil, err
@@ -30,19 +30,19 @@ func (c *call) timeline(fetch func(social.Cut) (postPage, error)) (rawJSON, erro
 }
 
 func (f *Front) homeTimeline(c *call) (any, error) {
-	return c.timeline(func(cut social.Cut) (postPage, error) {
+	return c.timeline(func(cut social.PageRequest) (postPage, error) {
 		return f.Timelines.Home(c.ctx, c.who, social.PostFilter{}, cut)
 	})
 }
 
 func (f *Front) listTimeline(c *call) (any, error) {
-	return c.timeline(func(cut social.Cut) (postPage, error) {
+	return c.timeline(func(cut social.PageRequest) (postPage, error) {
 		return f.Timelines.List(c.ctx, c.who, c.id(), social.PostFilter{}, cut)
 	})
 }
 
 func (f *Front) quoteTimeline(c *call) (any, error) {
-	return c.timeline(func(cut social.Cut) (postPage, error) { return f.Posts.Quotes(c.ctx, c.who, c.id(), cut) })
+	return c.timeline(func(cut social.PageRequest) (postPage, error) { return f.Posts.Quotes(c.ctx, c.who, c.id(), cut) })
 }
 
 // publicInput filters public timelines. All posts are local.
@@ -56,7 +56,7 @@ func (f *Front) publicTimeline(c *call) (any, error) {
 	if err := c.bind(&in); err != nil || in.Remote {
 		return none{}, err
 	}
-	return c.timeline(func(cut social.Cut) (postPage, error) {
+	return c.timeline(func(cut social.PageRequest) (postPage, error) {
 		page, _, err := f.Timelines.Public(c.ctx, c.who, social.PostFilter{WithMedia: in.OnlyMedia}, cut)
 		return page, err
 	})
@@ -87,7 +87,7 @@ func (f *Front) tagTimeline(c *call) (any, error) {
 	}
 	tags := append(foldTags([]string{c.Request.PathValue("tag")}), foldTags(in.Any)...)
 	filter := social.PostFilter{WithMedia: in.OnlyMedia, AllTags: strings.Join(foldTags(in.All), " "), NoTags: strings.Join(foldTags(in.None), " ")}
-	return c.timeline(func(cut social.Cut) (postPage, error) {
+	return c.timeline(func(cut social.PageRequest) (postPage, error) {
 		var pages []postPage
 		for _, tag := range tags {
 			page, err := f.Timelines.Tagged(c.ctx, c.who, tag, filter, cut)
@@ -115,7 +115,7 @@ func (f *Front) accountTimeline(c *call) (any, error) {
 	if in.ExcludeReplies {
 		filter.Replies = new(false)
 	}
-	return c.timeline(func(cut social.Cut) (postPage, error) {
+	return c.timeline(func(cut social.PageRequest) (postPage, error) {
 		if in.Pinned {
 			return f.Posts.Pinned(c.ctx, c.who, c.id(), filter, cut)
 		}

@@ -154,9 +154,9 @@ var errEndless = errors.New("the list's cursor repeats")
 
 // All reads a list of one node in pages of a size: all items, or only the first most if
 // most is positive.
-func All[T any](ctx context.Context, size, most int, page func(social.Cut) (social.Page[T], error)) ([]T, error) {
+func All[T any](ctx context.Context, size, most int, page func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	var items []T
-	for cut := (social.Cut{Limit: size}); ; {
+	for cut := (social.PageRequest{Limit: size}); ; {
 		var got social.Page[T]
 		err := Insist(ctx, listPatience, func() (err error) {
 			got, err = page(cut)

@@ -127,7 +127,7 @@ func (s *Service) holders(p store.Partition) (out []*held) {
 	for _, id := range ring.Owners(p) {
 		add(id, roleOwner)
 	}
-	for _, id := range ring.Coming(p) {
+	for _, id := range ring.FutureOwners(p) {
 		add(id, roleComing)
 	}
 	others := 0

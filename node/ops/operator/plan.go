@@ -21,7 +21,7 @@ import (
 const planRate = 6 << 20
 
 // Plan implements httpapi.Cluster.
-func (s *Service) Plan(ctx context.Context, ch apitypes.Changes, sized bool) (apitypes.Plan, error) {
+func (s *Service) Plan(ctx context.Context, ch apitypes.RingChanges, sized bool) (apitypes.Plan, error) {
 	from := s.cfg.Store.View()
 	if from == nil {
 		return apitypes.Plan{}, store.ErrUnavailable
@@ -57,7 +57,7 @@ func (s *Service) Plan(ctx context.Context, ch apitypes.Changes, sized bool) (ap
 
 // changed returns the view that results from the joins and leaves under way, followed by
 // the given changes.
-func changed(from *ring.View, members []apitypes.Member, ch apitypes.Changes) (*ring.View, error) {
+func changed(from *ring.View, members []apitypes.Member, ch apitypes.RingChanges) (*ring.View, error) {
 	to := from.Settled()
 	for i, text := range ch.Add {
 		weight, zone, _ := strings.Cut(text, ":")

@@ -190,7 +190,7 @@ func TestAnInvitationEndsWithItsLastUseOrItsTime(t *testing.T) {
 		for _, want := range []string{"allowed", "allowed", "forbidden"} {
 			c.admits(want, " "+twice+"\n")
 		}
-		page, _, err := c.Invites(c.t.Context(), social.Cut{})
+		page, _, err := c.Invites(c.t.Context(), social.PageRequest{})
 		if err != nil || len(page.Items) != 2 || page.Items[0].Uses != 2 || page.Items[1].Uses != 0 {
 			c.t.Errorf("the invitations are %+v, %v", page.Items, err)
 		}

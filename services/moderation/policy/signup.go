@@ -72,7 +72,7 @@ func (s *Service) Invite(ctx context.Context, code string) (social.Invite, error
 }
 
 // Invites lists the invitations with their uses, newest first.
-func (s *Service) Invites(ctx context.Context, cut social.Cut) (social.Page[social.Invite], store.Coverage, error) {
+func (s *Service) Invites(ctx context.Context, cut social.PageRequest) (social.Page[social.Invite], store.Coverage, error) {
 	page, coverage, err := schema.Documents[social.Invite](ctx, s.Rows, schema.Invite(""), cut, nil)
 	if err != nil {
 		return page, coverage, err

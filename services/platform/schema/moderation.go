@@ -132,7 +132,7 @@ func RecoveryCode(user, code string) store.Key {
 // Documents returns a page of the documents of an indexed family whose keys end in an id, newest
 // first, and how many partitions answered. Their keys begin with that of first, which has no id.
 // Hidden, which may be nil, selects documents to leave out.
-func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut social.Cut, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
+func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut social.PageRequest, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
 	var least store.Coverage
 	var entries []store.Entry
 	page, err := List[T]{

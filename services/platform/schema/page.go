@@ -17,7 +17,7 @@ const maxScanned = 2000
 
 // Verify returns a cut with its limit filled in, or an Invalid error. The cursor
 // must be empty or an id, which is what all lists are ordered by.
-func Verify(cut social.Cut) (social.Cut, error) {
+func Verify(cut social.PageRequest) (social.PageRequest, error) {
 	if cut.Limit == 0 {
 		cut.Limit = social.DefaultPage
 	}
@@ -48,7 +48,7 @@ type List[T any] struct {
 
 // Page fills one page. It scans past hidden items, up to a bound. Only behind a long run
 // of hidden items is a page, or the one that it names as next, empty.
-func (l List[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], error) {
+func (l List[T]) Page(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
 	page, _, err := l.page(ctx, cut)
 	return page, err
 }
@@ -56,7 +56,7 @@ func (l List[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], erro
 // ends are the ids of the first and the last item of a page.
 type ends struct{ first, last string }
 
-func (l List[T]) page(ctx context.Context, cut social.Cut) (page social.Page[T], e ends, err error) {
+func (l List[T]) page(ctx context.Context, cut social.PageRequest) (page social.Page[T], e ends, err error) {
 	page.Items = []T{}
 	if cut, err = Verify(cut); err != nil {
 		return page, e, err

@@ -151,7 +151,7 @@ func FuzzTimeline(f *testing.F) {
 		if until != 0 {
 			l.Until = time.UnixMilli(until)
 		}
-		p, err := l.Page(t.Context(), social.Cut{Cursor: cursor, Limit: limit})
+		p, err := l.Page(t.Context(), social.PageRequest{Cursor: cursor, Limit: limit})
 		if err != nil {
 			if social.KindOf(err) != social.Invalid {
 				t.Error(err)

@@ -164,7 +164,7 @@ func TestPagesGiveEveryShownItemOnceInOrder(t *testing.T) {
 	}
 	for _, limit := range []int{1, 2, 7, 40, 100} {
 		var got []string
-		cut := social.Cut{Limit: limit}
+		cut := social.PageRequest{Limit: limit}
 		for {
 			page, err := list(ids, hidden).Page(t.Context(), cut)
 			if err != nil {
@@ -186,7 +186,7 @@ func TestPagesGiveEveryShownItemOnceInOrder(t *testing.T) {
 
 func TestThePageAtTheEndHasNoNext(t *testing.T) {
 	ids := manyIDs(10)
-	page, err := list(ids, nil).Page(t.Context(), social.Cut{Limit: 10})
+	page, err := list(ids, nil).Page(t.Context(), social.PageRequest{Limit: 10})
 	if err != nil || len(page.Items) != 10 || page.Next != "" {
 		t.Errorf("%d items, next %q, %v", len(page.Items), page.Next, err)
 	}
@@ -198,7 +198,7 @@ func TestThePageBeforeHiddenItemsAloneHasNoNext(t *testing.T) {
 	for _, id := range ids[10:] {
 		hidden[id] = true
 	}
-	page, err := list(ids, hidden).Page(t.Context(), social.Cut{Limit: 10})
+	page, err := list(ids, hidden).Page(t.Context(), social.PageRequest{Limit: 10})
 	if err != nil || len(page.Items) != 10 || page.Next != "" {
 		t.Errorf("%d items, next %q, %v", len(page.Items), page.Next, err)
 	}
@@ -210,7 +210,7 @@ func TestAPageBehindALongHiddenRunEndsAndGoesOn(t *testing.T) {
 	for _, id := range ids[:4999] {
 		hidden[id] = true
 	}
-	cut := social.Cut{Limit: 10}
+	cut := social.PageRequest{Limit: 10}
 	for range 5 {
 		page, err := list(ids, hidden).Page(t.Context(), cut)
 		if err != nil {
@@ -225,7 +225,7 @@ func TestAPageBehindALongHiddenRunEndsAndGoesOn(t *testing.T) {
 }
 
 func TestACutThatNoPageGaveIsInvalid(t *testing.T) {
-	for field, cut := range map[string]social.Cut{
+	for field, cut := range map[string]social.PageRequest{
 		"limit":  {Limit: social.MaxPage + 1},
 		"cursor": {Cursor: "garbage"},
 	} {

@@ -33,7 +33,7 @@ type Timeline[T any] struct {
 
 // Page returns one page. The cursor is an id, to get older items, or newer followed by an
 // id, to get newer ones.
-func (l Timeline[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], error) {
+func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
 	after, wantsNewer := cut.Cursor, false
 	if len(after) > 0 && after[:1] == newer {
 		after, wantsNewer = after[1:], true
@@ -47,7 +47,7 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], 
 		},
 		Load: l.Load, Hidden: l.Hidden,
 	}
-	page, e, err := pages.page(ctx, social.Cut{Cursor: after, Limit: cut.Limit})
+	page, e, err := pages.page(ctx, social.PageRequest{Cursor: after, Limit: cut.Limit})
 	switch {
 	case err != nil:
 		return social.Page[T]{Items: []T{}}, err
@@ -60,7 +60,7 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.Cut) (social.Page[T], 
 }
 
 // Accounts is Page for a list of accounts, which is oldest first unless the cut asks otherwise.
-func (l Timeline[T]) Accounts(ctx context.Context, cut social.Cut) (social.Page[T], error) {
+func (l Timeline[T]) Accounts(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
 	if cut.NewestFirst {
 		return l.Page(ctx, cut)
 	}

@@ -237,7 +237,7 @@ type Progress struct {
 	Error                string
 	Last, Next, Finished time.Time // zero where there is none
 	// Act is what the event told, if it was accepted and tells of an act that can be
-	// repeated: see social.ActOf.
+	// repeated: see social.NotificationDedupKey.
 	Act string
 }
 

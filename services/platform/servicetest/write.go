@@ -114,7 +114,7 @@ func (s *Store) changesOf(w store.Write, dot causal.Dot) map[store.Key]crdt.Row 
 			}
 		}
 		if m.Ends != nil {
-			change = change.EndingOnly(m.Ends)
+			change = change.RemovingOnly(m.Ends)
 		}
 		if !change.IsZero() {
 			changes[m.Key] = change

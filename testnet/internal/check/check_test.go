@@ -141,7 +141,7 @@ func TestAFollowThatIsMissingOrForeignIsDetected(t *testing.T) {
 	t.Parallel()
 	inVillage(t, func(t *testing.T, _ *nodetest.Cluster, cfg Config) {
 		magda, at := cfg.Data.named("magda"), cfg.Nodes.All()[0].Client
-		page, err := at.Following(t.Context(), magda.id, social.Cut{})
+		page, err := at.Following(t.Context(), magda.id, social.PageRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}

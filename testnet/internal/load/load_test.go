@@ -81,16 +81,16 @@ func (c cluster) everyPost(t *testing.T) (all []social.Post) {
 	t.Helper()
 	c.Before, c.After = nil, nil
 	at, follows := c.nodes.All()[0], 0
-	users, err := at.Users(t.Context(), social.Cut{Limit: social.MaxPage})
+	users, err := at.Users(t.Context(), social.PageRequest{Limit: social.MaxPage})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, u := range users.Items {
-		following, err := at.Following(t.Context(), u.ID, social.Cut{Limit: social.MaxPage})
+		following, err := at.Following(t.Context(), u.ID, social.PageRequest{Limit: social.MaxPage})
 		if err != nil {
 			t.Fatal(err)
 		}
-		posts, err := at.UserPosts(t.Context(), u.ID, social.Cut{Limit: social.MaxPage})
+		posts, err := at.UserPosts(t.Context(), u.ID, social.PageRequest{Limit: social.MaxPage})
 		if err != nil {
 			t.Fatal(err)
 		}

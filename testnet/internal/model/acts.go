@@ -173,7 +173,7 @@ func (p *Player) reposts(ctx context.Context, user, _ string) error {
 		if err := c.Repost(ctx, w.id); err != nil {
 			return err
 		}
-		page, err := c.UserPosts(ctx, user, social.Cut{Limit: social.MaxPage})
+		page, err := c.UserPosts(ctx, user, social.PageRequest{Limit: social.MaxPage})
 		if err != nil {
 			return err
 		}

@@ -88,14 +88,14 @@ func (m *Model) Differs(ctx context.Context, c *client.Client, user, what string
 func (m *Model) list(ctx context.Context, viewer, id, what string) question {
 	switch what {
 	case "following":
-		return m.people(ctx, what+" of "+id, sorted(m.users[id].follows), func(c *client.Client, cut social.Cut) (users, error) { return c.Following(ctx, id, cut) })
+		return m.people(ctx, what+" of "+id, sorted(m.users[id].follows), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Following(ctx, id, cut) })
 	case "followers":
-		return m.people(ctx, what+" of "+id, m.followers(id), func(c *client.Client, cut social.Cut) (users, error) { return c.Followers(ctx, id, cut) })
+		return m.people(ctx, what+" of "+id, m.followers(id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Followers(ctx, id, cut) })
 	case "posts":
-		return m.timeline(ctx, what+" of "+id, m.by(viewer, id), func(c *client.Client, cut social.Cut) (posts, error) { return c.UserPosts(ctx, id, cut) })
+		return m.timeline(ctx, what+" of "+id, m.by(viewer, id), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.UserPosts(ctx, id, cut) })
 	default:
 		home := m.home(id)
-		return m.timeline(ctx, what+" of "+id, home[:min(len(home), MaxHome)], func(c *client.Client, cut social.Cut) (posts, error) { return c.Home(ctx, cut) })
+		return m.timeline(ctx, what+" of "+id, home[:min(len(home), MaxHome)], func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Home(ctx, cut) })
 	}
 }
 
@@ -107,9 +107,9 @@ type (
 
 // read returns the question for a list of which at most so many items are compared, 0
 // being all, by key. Items with the key "" are ignored.
-func read[T any](ctx context.Context, m *Model, what string, most int, says []string, key func(T) string, page func(*client.Client, social.Cut) (social.Page[T], error)) question {
+func read[T any](ctx context.Context, m *Model, what string, most int, says []string, key func(T) string, page func(*client.Client, social.PageRequest) (social.Page[T], error)) question {
 	return question{what, func(c *client.Client) (any, error) {
-		items, err := loadgen.All(ctx, m.PageSize, most, func(cut social.Cut) (social.Page[T], error) { return page(c, cut) })
+		items, err := loadgen.All(ctx, m.PageSize, most, func(cut social.PageRequest) (social.Page[T], error) { return page(c, cut) })
 		keys := []string{}
 		for _, item := range items {
 			if k := key(item); k != "" {
@@ -121,7 +121,7 @@ func read[T any](ctx context.Context, m *Model, what string, most int, says []st
 }
 
 // people returns the question for a list of accounts.
-func (m *Model) people(ctx context.Context, what string, says []string, page func(*client.Client, social.Cut) (users, error)) question {
+func (m *Model) people(ctx context.Context, what string, says []string, page func(*client.Client, social.PageRequest) (users, error)) question {
 	guest := func(id, name string) bool { return m.Guest != nil && m.Guest(id, name) }
 	says = slices.DeleteFunc(says, func(id string) bool { return guest(id, m.users[id].name) || m.users[id].suspended })
 	return read(ctx, m, what, 0, says, func(u social.User) string {
@@ -134,7 +134,7 @@ func (m *Model) people(ctx context.Context, what string, says []string, page fun
 
 // timeline returns the question for a list of posts, which are compared with their
 // authors and texts.
-func (m *Model) timeline(ctx context.Context, what string, says []string, page func(*client.Client, social.Cut) (posts, error)) question {
+func (m *Model) timeline(ctx context.Context, what string, says []string, page func(*client.Client, social.PageRequest) (posts, error)) question {
 	line := func(id, author, text string) string { return id + " by " + author + ": " + text }
 	lines := []string{}
 	for _, id := range says[:min(len(says), MaxHome)] {
@@ -187,7 +187,7 @@ var prefixes = []string{"user1", "user2", "w00", "w013x"}
 
 func (m *Model) questions(ctx context.Context, viewer string, about, made []string) []question {
 	qs := []question{
-		m.timeline(ctx, "public timeline", m.all(viewer), func(c *client.Client, cut social.Cut) (posts, error) {
+		m.timeline(ctx, "public timeline", m.all(viewer), func(c *client.Client, cut social.PageRequest) (posts, error) {
 			page, err := c.Public(ctx, cut)
 			return page.Page, err
 		}),
@@ -197,12 +197,12 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 		}, m.trends()},
 	}
 	for n := range tags {
-		qs = append(qs, m.timeline(ctx, "tag "+tag(n), m.tagged(viewer, tag(n)), func(c *client.Client, cut social.Cut) (posts, error) { return c.Tagged(ctx, tag(n), cut) }))
+		qs = append(qs, m.timeline(ctx, "tag "+tag(n), m.tagged(viewer, tag(n)), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Tagged(ctx, tag(n), cut) }))
 	}
 	// The model does not rank by relevance, so what is found is compared by id.
 	for _, prefix := range prefixes {
 		qs = append(qs, question{"users " + prefix, func(c *client.Client) (any, error) {
-			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.Cut) (users, error) {
+			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (users, error) {
 				page, err := c.SearchUsers(ctx, social.Search{Query: prefix}, cut)
 				return page.Page, err
 			})
@@ -211,7 +211,7 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 	}
 	for n := range words {
 		qs = append(qs, question{"search for " + word(n), func(c *client.Client) (any, error) {
-			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.Cut) (social.Page[client.FoundPost], error) {
+			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[client.FoundPost], error) {
 				page, err := c.SearchPosts(ctx, social.Search{Query: word(n)}, cut)
 				return page.Page, err
 			})
@@ -246,22 +246,24 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 	u := m.users[viewer]
 	qs := []question{
 		m.list(ctx, viewer, viewer, "home"),
-		m.timeline(ctx, "mentions", m.mentioning(viewer), func(c *client.Client, cut social.Cut) (posts, error) { return c.Mentions(ctx, cut) }),
-		m.people(ctx, "friend requests", m.requests(viewer), func(c *client.Client, cut social.Cut) (users, error) {
+		m.timeline(ctx, "mentions", m.mentioning(viewer), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Mentions(ctx, cut) }),
+		m.people(ctx, "friend requests", m.requests(viewer), func(c *client.Client, cut social.PageRequest) (users, error) {
 			return c.FriendRequests(ctx, viewer, social.Incoming, cut)
 		}),
-		m.people(ctx, "follow requests", m.applicants(viewer), func(c *client.Client, cut social.Cut) (users, error) { return c.FollowRequests(ctx, cut) }),
-		m.timeline(ctx, "bookmarks", m.where(viewer, func(p *post) bool { return p.bookmarks[viewer] }), func(c *client.Client, cut social.Cut) (posts, error) { return c.Bookmarks(ctx, cut) }),
-		m.timeline(ctx, "likes", m.where(viewer, func(p *post) bool { return p.likes[viewer] }), func(c *client.Client, cut social.Cut) (posts, error) { return c.Liked(ctx, cut) }),
+		m.people(ctx, "follow requests", m.applicants(viewer), func(c *client.Client, cut social.PageRequest) (users, error) { return c.FollowRequests(ctx, cut) }),
+		m.timeline(ctx, "bookmarks", m.where(viewer, func(p *post) bool { return p.bookmarks[viewer] }), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Bookmarks(ctx, cut) }),
+		m.timeline(ctx, "likes", m.where(viewer, func(p *post) bool { return p.likes[viewer] }), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Liked(ctx, cut) }),
 		{"muted words", func(c *client.Client) (any, error) { return c.MutedWords(ctx) }, client.MutedWords{Words: []string{u.mutedWord}}},
-		m.people(ctx, "blocks", sorted(u.blocks), func(c *client.Client, cut social.Cut) (users, error) { return c.Blocks(ctx, viewer, cut) }),
-		m.people(ctx, "mutes", sorted(u.mutes), func(c *client.Client, cut social.Cut) (users, error) { return c.Mutes(ctx, viewer, cut) }),
+		m.people(ctx, "blocks", sorted(u.blocks), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Blocks(ctx, viewer, cut) }),
+		m.people(ctx, "mutes", sorted(u.mutes), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Mutes(ctx, viewer, cut) }),
 		read(ctx, m, "lists", 0, m.titles(viewer), func(l social.List) string {
 			if m.ghosts[l.Title] {
 				return ""
 			}
 			return l.Title
-		}, func(c *client.Client, cut social.Cut) (social.Page[social.List], error) { return c.Lists(ctx, cut) }),
+		}, func(c *client.Client, cut social.PageRequest) (social.Page[social.List], error) {
+			return c.Lists(ctx, cut)
+		}),
 		{"preferences", func(c *client.Client) (any, error) { return c.NotificationPreferences(ctx) }, m.preferences(viewer)},
 		{"export", func(c *client.Client) (any, error) {
 			var file bytes.Buffer
@@ -273,12 +275,12 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 	}
 	for _, l := range u.lists {
 		qs = append(qs,
-			m.people(ctx, "members of "+l.title, m.shown(viewer, l.members), func(c *client.Client, cut social.Cut) (users, error) { return c.ListMembers(ctx, l.id, cut) }),
-			m.timeline(ctx, "timeline of "+l.title, m.listed(viewer, l), func(c *client.Client, cut social.Cut) (posts, error) { return c.ListTimeline(ctx, l.id, cut) }))
+			m.people(ctx, "members of "+l.title, m.shown(viewer, l.members), func(c *client.Client, cut social.PageRequest) (users, error) { return c.ListMembers(ctx, l.id, cut) }),
+			m.timeline(ctx, "timeline of "+l.title, m.listed(viewer, l), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.ListTimeline(ctx, l.id, cut) }))
 	}
 	for n := range channels {
 		qs = append(qs, read(ctx, m, channel(n), 0, m.heard(viewer, channel(n)), func(said social.ChannelMessage) string { return said.Message },
-			func(c *client.Client, cut social.Cut) (social.Page[social.ChannelMessage], error) {
+			func(c *client.Client, cut social.PageRequest) (social.Page[social.ChannelMessage], error) {
 				return c.Channel(ctx, channel(n), cut)
 			}))
 	}
@@ -286,9 +288,11 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 		return qs
 	}
 	inbox, unread := m.inbox(viewer), m.unread(viewer)
-	list := func(what string, list func(*client.Client, context.Context, social.Cut) (client.NotificationPage, error), says [][]notice) question {
+	list := func(what string, list func(*client.Client, context.Context, social.PageRequest) (client.NotificationPage, error), says [][]notice) question {
 		return question{what, func(c *client.Client) (any, error) {
-			shown, err := m.notices(ctx, func(ctx context.Context, cut social.Cut) (client.NotificationPage, error) { return list(c, ctx, cut) })
+			shown, err := m.notices(ctx, func(ctx context.Context, cut social.PageRequest) (client.NotificationPage, error) {
+				return list(c, ctx, cut)
+			})
 			return shownViews(shown), err
 		}, views(says)}
 	}
@@ -296,7 +300,7 @@ func (m *Model) ownQuestions(ctx context.Context, viewer string) []question {
 		list("notifications", (*client.Client).Notifications, groups(inbox)),
 		list("each notification", (*client.Client).EachNotification, singles(inbox)),
 		question{"unread", func(c *client.Client) (any, error) {
-			page, err := c.Notifications(ctx, social.Cut{Limit: 1})
+			page, err := c.Notifications(ctx, social.PageRequest{Limit: 1})
 			if err != nil {
 				return nil, err
 			}
@@ -311,13 +315,13 @@ func (m *Model) aboutUser(ctx context.Context, viewer, id string) []question {
 		return []question{{"account " + id, func(c *client.Client) (any, error) { return c.Account(ctx, id) }, gone}}
 	}
 	qs := []question{
-		m.timeline(ctx, "pins of "+id, m.pins(viewer, id), func(c *client.Client, _ social.Cut) (posts, error) { return c.Pins(ctx, id) }),
+		m.timeline(ctx, "pins of "+id, m.pins(viewer, id), func(c *client.Client, _ social.PageRequest) (posts, error) { return c.Pins(ctx, id) }),
 		{"account " + id, func(c *client.Client) (any, error) {
 			a, err := c.Account(ctx, "@"+u.name)
 			return []any{a.ID, a.Username, a.DisplayName, a.Bio, a.Following, a.Followers, a.Friends}, err
 		}, []any{id, u.name, u.display, u.bio, m.count(sorted(u.follows)), m.count(m.followers(id)), m.count(m.friends(id))}},
 		m.list(ctx, viewer, id, "following"), m.list(ctx, viewer, id, "followers"), m.list(ctx, viewer, id, "posts"),
-		m.people(ctx, "friends of "+id, m.friends(id), func(c *client.Client, cut social.Cut) (users, error) { return c.Friends(ctx, "@"+u.name, cut) }),
+		m.people(ctx, "friends of "+id, m.friends(id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Friends(ctx, "@"+u.name, cut) }),
 	}
 	if viewer == "" || viewer == id {
 		return qs
@@ -329,7 +333,7 @@ func (m *Model) aboutUser(ctx context.Context, viewer, id string) []question {
 		Blocking: me.blocks[id], Muting: me.mutes[id], FollowRequested: me.applied[id], FollowAsked: u.applied[viewer],
 	}
 	return append(qs,
-		m.people(ctx, "mutuals with "+id, m.mutuals(viewer, id), func(c *client.Client, cut social.Cut) (users, error) { return c.Mutuals(ctx, viewer, id, cut) }),
+		m.people(ctx, "mutuals with "+id, m.mutuals(viewer, id), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Mutuals(ctx, viewer, id, cut) }),
 		question{"relation to " + id, func(c *client.Client) (any, error) { return c.Relation(ctx, viewer, id) }, says},
 		question{"path to " + id, func(c *client.Client) (any, error) {
 			path, err := c.Path(ctx, viewer, id)
@@ -357,18 +361,20 @@ func (m *Model) aboutPost(ctx context.Context, viewer, id string) []question {
 			post.author, w.text(), m.parent(viewer, w), post.repostOf, m.count(sorted(w.likes)), m.count(sorted(reposters)), m.publicReplies(w.id),
 			w.likes[viewer], w.reposts[viewer] != "", m.extras(viewer, w),
 		}},
-		m.people(ctx, "likes of "+id, m.shown(viewer, w.likes), func(c *client.Client, cut social.Cut) (users, error) { return c.Likes(ctx, id, cut) }),
-		m.people(ctx, "reposts of "+id, m.shown(viewer, reposters), func(c *client.Client, cut social.Cut) (users, error) { return c.Reposts(ctx, id, cut) }),
+		m.people(ctx, "likes of "+id, m.shown(viewer, w.likes), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Likes(ctx, id, cut) }),
+		m.people(ctx, "reposts of "+id, m.shown(viewer, reposters), func(c *client.Client, cut social.PageRequest) (users, error) { return c.Reposts(ctx, id, cut) }),
 		{"thread of " + id, func(c *client.Client) (any, error) {
 			var t social.Thread[social.Post]
-			down, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.Cut) (page posts, err error) {
+			down, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (page posts, err error) {
 				t, err = c.Thread(ctx, id, cut)
 				return posts{Items: t.Descendants, Next: t.Next}, err
 			})
 			return []any{ids(t.Ancestors), t.Post.ID, ids(down)}, err
 		}, []any{m.above(viewer, w.id), w.id, m.below(viewer, w.id)}},
 		{"history of " + id, func(c *client.Client) (any, error) {
-			versions, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.Cut) (social.Page[social.PostVersion], error) { return c.PostHistory(ctx, id, cut) })
+			versions, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[social.PostVersion], error) {
+				return c.PostHistory(ctx, id, cut)
+			})
 			var texts []string
 			for _, v := range versions {
 				texts = append(texts, v.Text)
@@ -407,8 +413,8 @@ func view(p social.Post) []any {
 }
 
 // notices reads all pages of an inbox.
-func (m *Model) notices(ctx context.Context, list func(context.Context, social.Cut) (client.NotificationPage, error)) ([]social.Notification[*social.Post], error) {
-	return loadgen.All(ctx, m.PageSize, 0, func(cut social.Cut) (social.Page[social.Notification[*social.Post]], error) {
+func (m *Model) notices(ctx context.Context, list func(context.Context, social.PageRequest) (client.NotificationPage, error)) ([]social.Notification[*social.Post], error) {
+	return loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (social.Page[social.Notification[*social.Post]], error) {
 		page, err := list(ctx, cut)
 		return page.Page, err
 	})

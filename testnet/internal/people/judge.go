@@ -41,18 +41,18 @@ const (
 func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate) (Answers, error) {
 	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}, Mute: map[string]string{}, Left: map[string]bool{}}
 	at := n.With(client.WithToken(p.token), client.WithSession(""))
-	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(cut social.Cut) (social.Page[social.Post], error) { return at.UserPosts(ctx, p.ID, cut) })
+	listed, err := loadgen.All(ctx, social.MaxPage, 0, func(cut social.PageRequest) (social.Page[social.Post], error) { return at.UserPosts(ctx, p.ID, cut) })
 	if client.StatusOf(err) == http.StatusNotFound {
 		return a, nil
 	}
 	a.Known = true
 	var following []social.User
 	if err == nil {
-		following, err = loadgen.All(ctx, social.MaxPage, 0, func(cut social.Cut) (social.Page[social.User], error) { return at.Following(ctx, p.ID, cut) })
+		following, err = loadgen.All(ctx, social.MaxPage, 0, func(cut social.PageRequest) (social.Page[social.User], error) { return at.Following(ctx, p.ID, cut) })
 	}
 	var home []social.Post
 	if err == nil {
-		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(cut social.Cut) (social.Page[social.Post], error) { return at.Home(ctx, cut) })
+		home, err = loadgen.All(ctx, social.MaxPage, homeLimit, func(cut social.PageRequest) (social.Page[social.Post], error) { return at.Home(ctx, cut) })
 	}
 	for _, post := range listed {
 		a.Posts[post.ID] = post.Text
@@ -86,7 +86,7 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate
 		return a, fmt.Errorf("node %d about @%s: %w", n.Index, p.Name, err)
 	}
 	err = loadgen.Insist(ctx, stuckFor, func() error {
-		_, err := at.With(client.WithSession(p.session)).UserPosts(ctx, p.ID, social.Cut{Limit: 1})
+		_, err := at.With(client.WithSession(p.session)).UserPosts(ctx, p.ID, social.PageRequest{Limit: 1})
 		return err
 	})
 	if err != nil {

@@ -287,7 +287,7 @@ func (c *Crowd) ReadPost(ctx context.Context, via *loadgen.Nodes, p *Person, n *
 func (c *Crowd) ReadHome(ctx context.Context, via *loadgen.Nodes, p *Person) {
 	var page social.Page[social.Post]
 	_, node, err := c.ask(ctx, via, p, Reads, func(ctx context.Context, at *client.Client) (err error) {
-		page, err = at.Home(ctx, social.Cut{})
+		page, err = at.Home(ctx, social.PageRequest{})
 		return err
 	})
 	if err != nil {
@@ -308,7 +308,7 @@ func (c *Crowd) ReadHome(ctx context.Context, via *loadgen.Nodes, p *Person) {
 // settled.
 func (c *Crowd) ReadOther(ctx context.Context, via *loadgen.Nodes, p *Person, other string) {
 	_, _, _ = c.ask(ctx, via, p, Reads, func(ctx context.Context, at *client.Client) error {
-		_, err := at.UserPosts(ctx, other, social.Cut{})
+		_, err := at.UserPosts(ctx, other, social.PageRequest{})
 		return err
 	})
 }

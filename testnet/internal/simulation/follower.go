@@ -45,7 +45,7 @@ func (f *follower) read(node int, d time.Duration) bool {
 	defer cancel()
 	api := f.w.web.At("http://" + string(f.w.id(node))).With(client.WithToken(config.Secret{1}.OperatorToken()))
 	current := false
-	err := api.Changes(ctx, client.Following{After: f.cursor, Direct: true, Once: true}, func(c client.Change) error {
+	err := api.Changes(ctx, client.FeedOptions{After: f.cursor, Direct: true, Once: true}, func(c client.Change) error {
 		current = c.Op == social.OpMark && string(c.Object) == `{"behind":0}`
 		return f.take(c)
 	})

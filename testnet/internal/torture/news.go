@@ -85,7 +85,7 @@ func (n *novelty) both(ann, ben string) {
 	if listed {
 		if _, ok := n.do(n.ours, a, "a member of the list", func(c *client.Client) (string, error) { return "", c.AddToList(n.ctx, list, b.ID) }); ok {
 			n.expect("the members of the list", a, b.ID, func(ctx context.Context, c *client.Client) (any, error) {
-				return c.ListMembers(ctx, list, social.Cut{})
+				return c.ListMembers(ctx, list, social.PageRequest{})
 			})
 		}
 	}
@@ -93,13 +93,15 @@ func (n *novelty) both(ann, ben string) {
 		p, err := c.Post(n.ctx, client.NewPost{Text: "Hello @" + ann, Key: ann})
 		return p.ID, err
 	})
-	notifications := func(ctx context.Context, c *client.Client) (any, error) { return c.Notifications(ctx, social.Cut{}) }
+	notifications := func(ctx context.Context, c *client.Client) (any, error) {
+		return c.Notifications(ctx, social.PageRequest{})
+	}
 	if posted {
 		n.expect("the notification of the mention", a, post, notifications)
-		n.expect("the timeline of mentions", a, post, func(ctx context.Context, c *client.Client) (any, error) { return c.Mentions(ctx, social.Cut{}) })
+		n.expect("the timeline of mentions", a, post, func(ctx context.Context, c *client.Client) (any, error) { return c.Mentions(ctx, social.PageRequest{}) })
 		if listed {
 			n.expect("the timeline of the list", a, post, func(ctx context.Context, c *client.Client) (any, error) {
-				return c.ListTimeline(ctx, list, social.Cut{})
+				return c.ListTimeline(ctx, list, social.PageRequest{})
 			})
 		}
 		if _, ok := n.do(n.theirs, a, "a like", func(c *client.Client) (string, error) { return "", c.Like(n.ctx, post) }); ok {
@@ -113,7 +115,7 @@ func (n *novelty) both(ann, ben string) {
 	})
 	if ok {
 		n.expect("the channel", a, message, func(ctx context.Context, c *client.Client) (any, error) {
-			return c.Channel(ctx, in.Channel, social.Cut{})
+			return c.Channel(ctx, in.Channel, social.PageRequest{})
 		})
 	}
 	n.unlisted(a)
@@ -152,9 +154,9 @@ func (u *upgrade) keptQuiet(ctx context.Context) {
 	}
 	for _, at := range u.load.nodes.All() {
 		for what, look := range map[string]func() (any, error){
-			"the public timeline": func() (any, error) { return at.Public(ctx, social.Cut{}, social.PostFilter{Tag: quietWord}) },
-			"the hashtag":         func() (any, error) { return at.Tagged(ctx, quietWord, social.Cut{}) },
-			"search":              func() (any, error) { return at.SearchPosts(ctx, social.Search{Query: quietWord}, social.Cut{}) },
+			"the public timeline": func() (any, error) { return at.Public(ctx, social.PageRequest{}, social.PostFilter{Tag: quietWord}) },
+			"the hashtag":         func() (any, error) { return at.Tagged(ctx, quietWord, social.PageRequest{}) },
+			"search":              func() (any, error) { return at.SearchPosts(ctx, social.Search{Query: quietWord}, social.PageRequest{}) },
 			"trends":              func() (any, error) { return at.TrendingTags(ctx, social.MaxPage) },
 		} {
 			got, err := look()

@@ -36,20 +36,20 @@ func (u *upgrade) keepTokens(ctx context.Context) error {
 	n.expect("a read with an earlier session token", who, second.ID, func(ctx context.Context, c *client.Client) (any, error) {
 		return c.With(client.WithSession(session)).GetPost(ctx, second.ID)
 	})
-	for what, list := range map[string]func(context.Context, *client.Client, social.Cut) (social.Page[social.Post], error){
-		"the home timeline": func(ctx context.Context, c *client.Client, cut social.Cut) (social.Page[social.Post], error) {
+	for what, list := range map[string]func(context.Context, *client.Client, social.PageRequest) (social.Page[social.Post], error){
+		"the home timeline": func(ctx context.Context, c *client.Client, cut social.PageRequest) (social.Page[social.Post], error) {
 			return c.Home(ctx, cut)
 		},
-		"a user's posts": func(ctx context.Context, c *client.Client, cut social.Cut) (social.Page[social.Post], error) {
+		"a user's posts": func(ctx context.Context, c *client.Client, cut social.PageRequest) (social.Page[social.Post], error) {
 			return c.UserPosts(ctx, who.ID, cut)
 		},
 	} {
-		page, err := list(ctx, who.client, social.Cut{Limit: 1})
+		page, err := list(ctx, who.client, social.PageRequest{Limit: 1})
 		if err != nil {
 			return err
 		}
 		n.expect(what+" from an earlier cursor", who, first.ID, func(ctx context.Context, c *client.Client) (any, error) {
-			return list(ctx, c, social.Cut{Cursor: page.Next, Limit: 1})
+			return list(ctx, c, social.PageRequest{Cursor: page.Next, Limit: 1})
 		})
 	}
 	return nil

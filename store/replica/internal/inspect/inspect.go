@@ -111,7 +111,7 @@ func Status(n Node) []PartitionStatus {
 
 func describe(n Node, r *ring.Ring, p store.Partition) PartitionStatus {
 	s := n.State(p)
-	st := PartitionStatus{ID: p, Owners: r.Owners(p), Coming: r.Coming(p), Stored: s.Stored}
+	st := PartitionStatus{ID: p, Owners: r.Owners(p), Coming: r.FutureOwners(p), Stored: s.Stored}
 	st.First, st.Last = r.Slots(p)
 	if i := slices.IndexFunc(st.Owners, n.Alive); i >= 0 {
 		st.Leader = st.Owners[i]
