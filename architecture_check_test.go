@@ -91,7 +91,7 @@ func commentViolation(sources []source) string {
 	return ""
 }
 
-// importViolation returns what is wrong with an import, or "".
+// importViolation describes the rule that an import breaks, or returns "".
 func importViolation(s source, imported string) string {
 	if b, ok := boundaryOf(imported); ok && !(s.test && b.tests) && !covers(b.only, s.pkg) {
 		return fmt.Sprintf("only %q may: %s", b.only, b.reason)
@@ -105,8 +105,8 @@ func importViolation(s source, imported string) string {
 	return ""
 }
 
-// houseViolation returns what is wrong with the import of a package of this module, or
-// "".
+// internalImportViolation describes the rule broken by importing a package of this module, or
+// returns "".
 func houseViolation(s source, target string) string {
 	from, _ := layerOf(s.pkg)
 	to, ok := layerOf(target)
@@ -132,7 +132,7 @@ func houseViolation(s source, target string) string {
 		"commands go down by function call, facts come up by reading a change log", s.pkg, from, target, to)
 }
 
-// codeViolations returns what is wrong with a file besides its imports.
+// codeViolations returns a file's violations other than those of its imports.
 func codeViolations(s source) (violations []string) {
 	onlyComputes := !s.test && slices.Contains(pure, s.pkg)
 	ast.Inspect(s.ast, func(n ast.Node) bool {

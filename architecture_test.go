@@ -1,6 +1,5 @@
-// Package grapevine_test checks the rules of the architecture: which package may import
-// which, and why. It parses the source tree itself, since the cached answers of the go
-// command can be stale.
+// Package grapevine_test checks the architecture rules: which package may import which, and why. It
+// parses the source tree itself, because the go command's cached results can be stale.
 package grapevine_test
 
 import (
@@ -11,10 +10,10 @@ import (
 	"testing/fstest"
 )
 
-// layers lists every package; a path that ends in /... stands for a tree. A package
-// imports strictly lower layers: commands go down by function call, facts come up by
-// reading a change log. Tests in the package itself may also import its own layer; tests
-// in package x_test may import any layer.
+// layers lists every package; a path that ends in /... stands for a tree. A package imports only
+// from lower layers: commands go down as function calls, and changes come back up through a change
+// log. Tests in the package itself may also import its own layer; tests in package x_test may
+// import any layer.
 var layers = [][]string{
 	0: {"crdt", "crdt/hlc", "crdt/causal", "p2p", "services/social", "services/platform/text", "services/platform/ratelimit"},
 	1: {"store", "services/text", "store/badgerdb/internal/workaround", "services/media/pictures", "services/media/recordings", "node/export/tables", "p2p/libp2pnet", "p2p/swim", "p2p/simnet", "p2p/relay", "p2p/p2ptest"},

@@ -11,9 +11,8 @@ import (
 // ErrMalformed is returned for bytes that are not an encoded row.
 var ErrMalformed = errors.New("crdt: malformed row")
 
-// withCells is added to the number of births, with which the encoding of a row begins,
-// when the row has cells; they are then encoded last. No message can hold that many
-// births.
+// withCells is a flag for rows that have cells, which are encoded last. It is added to the number
+// of births at the start of the row's encoding. No message can hold that many births.
 const withCells = 1 << 20
 
 // Append appends the encoding of r. Equal rows have equal encodings: replicas compare

@@ -14,8 +14,8 @@ type op struct {
 	key   string
 	time  hlc.Timestamp
 	put   bool
-	field uint8        // an update of it when not 0
-	birth causal.Dot   // of an update: the birth it belongs to
+	field uint8        // if not 0, the write is an update of this field
+	birth causal.Dot   // for an update, the birth that it belongs to
 	saw   []causal.Dot // the births that a put or remove ends
 	value []byte
 }

@@ -8,10 +8,10 @@ import (
 
 // This file reads the counters that early builds could store in a row.
 
-// Cell is one replica's share of a counter: the sum of all that this replica has added
-// under one of the row's births. Nothing writes cells any more. Earlier builds could, so a
-// disk, a backup or a message may have some, and they are kept, merged and passed on. That
-// replica was the cell's only writer, so its state with the higher Seq includes the other.
+// Cell is one replica's share of a counter: the sum of everything that the replica has added under
+// one of the row's births. Cells are no longer written. Earlier builds could write them, so disks,
+// backups and messages may contain some, and they are still stored, merged and replicated. The
+// replica was the cell's only writer, so the state with the higher Seq supersedes the other.
 type Cell struct {
 	ID      uint8 // of the counter
 	Birth   causal.Dot

@@ -9,9 +9,9 @@ import (
 	"grapevine/crdt/causal"
 )
 
-// What earlier builds encoded. In the row counted, replicas 1 and 2 have added 5 and -300
-// to counter 1, and replica 1 has added 2^40 to counter 2. The change increment adds 2 to
-// counter 1, which makes replica 1's share 7, and leads to the row countedMore.
+// Encodings produced by earlier builds. In the row counted, replicas 1 and 2 have added 5 and -300
+// to counter 1, and replica 1 has added 2^40 to counter 2. The change increment adds 2 to counter
+// 1, which makes replica 1's share 7 and results in the row countedMore.
 const (
 	counted     = countedHead + "\x01" + one + "\x01" + one + "\x02\x0a" + countedTail
 	countedMore = countedHead + "\x01" + one + "\x01" + one + "\x04\x0e" + countedTail

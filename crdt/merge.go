@@ -12,7 +12,7 @@ import (
 // omits the dots in mine, which no longer need it.
 func Merge(local Row, mine causal.Context, remote Row, theirs causal.Context) Row {
 	if local.IsZero() && len(remote.Births) == 1 && len(remote.Fields)+len(remote.Cells)+len(remote.Removed) == 0 && !mine.Contains(remote.Births[0].Dot) {
-		return remote // a new row, as most are
+		return remote // a new row, the common case
 	}
 	knowsLocal := func(d causal.Dot) bool { return mine.Contains(d) || local.hasRemoved(d) }
 	knowsRemote := func(d causal.Dot) bool { return theirs.Contains(d) || remote.hasRemoved(d) }
@@ -88,8 +88,8 @@ func search[T register[T]](rs []T, v T) (int, bool) {
 	return slices.BinarySearchFunc(rs, v, T.compareSlot)
 }
 
-// union visits the elements of two ascending slices in order, each once, and tells visit
-// which of the slices contain it.
+// union visits the elements of two ascending slices in order, each once, and passes visit which of
+// the slices contain the element.
 func union[T any](a, b []T, compare func(T, T) int, visit func(v T, inA, inB bool)) {
 	for len(a) > 0 || len(b) > 0 {
 		var c int

@@ -28,7 +28,7 @@ type replica struct {
 	seq  uint64
 	ctx  *causal.Vector
 	rows map[string]crdt.Row
-	seen history               // the model's account of ctx
+	seen history               // the model's equivalent of ctx
 	log  map[causal.Dot]change // the change of each dot, without values
 }
 
@@ -145,8 +145,8 @@ func (r *replica) page(to *replica, ctx *causal.Vector, dots []causal.Dot) page 
 	return p
 }
 
-// take merges a page: first the births that its dots ended, which the rows may no longer
-// show, then the rows.
+// apply merges a page: first the births that its dots ended, which the rows may no longer show,
+// then the rows.
 func (p page) take() {
 	r := p.to
 	for _, c := range p.changes {

@@ -1,18 +1,18 @@
-// Package crdt provides Row, a replicated value whose merge is commutative, associative
-// and idempotent. Replicas that have seen the same writes hold the same bytes, whatever
-// messages were lost, repeated or reordered.
+// Package crdt provides Row, a replicated value whose merge is commutative, associative and
+// idempotent. Replicas that have seen the same writes hold the same bytes, whatever messages were
+// lost, repeated or reordered.
 //
-// A row exists while one of its births does. A Put creates a birth. A Put or a Remove
-// ends the births that it had seen, so a concurrent Put survives a Remove (add wins: the
-// observed-remove set of Shapiro et al. 2011). A field belongs to the birth under which
-// it was written and ends with it, so a Remove wins over a concurrent Update. Within a
-// birth, a field is a last-writer-wins register. What earlier builds counted in a row
-// is kept in its cells.
+// Each Put creates a birth, which is one incarnation of the row, and a row exists as long as one of
+// its births does. A Put or a Remove ends the births that it had seen, so a concurrent Put survives
+// a Remove (add wins: the observed-remove set of Shapiro et al. 2011). A field belongs to the birth
+// under which it was written and ends with it, so a Remove wins over a concurrent Update. Within a
+// birth, a field is a last-writer-wins register. Counters written by earlier builds are kept in a
+// row's cells.
 //
-// A removal leaves no tombstone. Following Almeida et al. (2014) and DottedDB (2017), a
-// birth that one side lacks was removed there if that side's causal context contains the
-// birth's dot, and has not arrived yet otherwise. Only a removal that arrives before the
-// birth it ends is recorded, in Removed, until the birth's dot arrives.
+// A removal leaves no tombstone. Following Almeida et al. (2014) and DottedDB (2017), a birth that
+// one side lacks was removed there if that side's causal context contains the birth's dot, and has
+// not arrived yet otherwise. Only a removal that arrives before the birth it ends is recorded, in
+// Removed, until the birth's dot arrives.
 package crdt
 
 import (

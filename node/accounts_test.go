@@ -42,7 +42,7 @@ func (s *simulation) logIn(i int, name, password string) (*account, int) {
 	return who, code
 }
 
-// answers waits until every node replies to a request with this status.
+// expectEverywhere waits until every node replies to a request with this status.
 func (s *simulation) answers(want int, who *account, method, path string) {
 	s.t.Helper()
 	for i := range s.nodes {
@@ -137,7 +137,7 @@ func TestOfTwoClaimsAcrossACutTheEarlierHoldsAndTheOtherIsTold(t *testing.T) {
 		time.Sleep(time.Second)
 		second := s.signUp(1, "ada")
 		time.Sleep(time.Second)
-		third := &account{Session: eve.Session, ID: eve.ID} // renames herself to it: too late, on this side
+		third := &account{Session: eve.Session, ID: eve.ID} // tries to take the name, which is already taken on this side
 		s.expect(http.StatusConflict, 2, third, "PATCH", "/v1/users/@eve", textFields{"username": "ada"}, nil)
 		s.net.Heal()
 		s.converge()
@@ -221,8 +221,8 @@ func TestLoggingOutEverywhereEndsAllTokensOfThatAccount(t *testing.T) {
 	})
 }
 
-// TestATokenThatEndedIsGoodOnNoNodeFromThenOn asks each node at once, without a session
-// token. Often the request arrives before the revocation has spread.
+// TestRevokedTokenIsRejectedOnEveryNodeAtOnce queries each node immediately, without a session
+// token. The request often arrives before the revocation has spread.
 func TestATokenThatEndedIsGoodOnNoNodeFromThenOn(t *testing.T) {
 	t.Parallel()
 	uneven := simnet.Options{MinDelay: time.Millisecond, MaxDelay: 300 * time.Millisecond}
@@ -306,7 +306,7 @@ func TestAnExportedAccountIsTakenIntoAnother(t *testing.T) {
 	})
 }
 
-// texts reads all pages of a list of posts.
+// postTexts reads all pages of a list of posts.
 func (s *simulation) texts(i int, who *account, path string) []string {
 	s.t.Helper()
 	var texts []string

@@ -13,9 +13,9 @@ import (
 	"grapevine/node/client"
 )
 
-// BenchmarkFollowsAndLikes measures follows, likes and their removal through HTTP, by 64
-// clients over three nodes in one process, and the CPU time that each costs all nodes
-// together, including its consequences.
+// BenchmarkFollowsAndLikes measures follows, likes and their removal through HTTP, with 64 clients
+// and three nodes in one process. It also reports the CPU time per action across all nodes,
+// including fan-out.
 func BenchmarkFollowsAndLikes(b *testing.B) {
 	ready := machines(b, 3)
 	const clients = 64

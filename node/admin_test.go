@@ -32,7 +32,7 @@ func TestOperatorsFindTheirAddressWhichIsAsSafeAsTheOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	operator := stranger.With(client.WithToken(secret.OperatorToken()))
-	for range 2 { // first told, then known
+	for range 2 { // the client discovers the address, then reuses it
 		o, err := operator.Overview(t.Context(), false, false)
 		if err != nil || o.Nodes[0].Settings.Admin != "https://"+ready.Admin {
 			t.Errorf("operators get %+v, %v", o.Nodes, err)

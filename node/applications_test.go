@@ -15,7 +15,7 @@ import (
 func TestARevokedKeyOpensNothingOnAnyNodeAndItsStreamsEnd(t *testing.T) {
 	inTown(t, 5, func(w *town) {
 		ctx, keys := w.t.Context(), changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose))
-		earlier := func(name string, life time.Duration) string { // as earlier releases make them
+		earlier := func(name string, life time.Duration) string { // a key in the format of earlier releases
 			return sure(keys.Encode(changes.Key{Application: name, Until: time.Now().Add(life)}))
 		}
 		// follow returns the reply of the feed once it has ended.

@@ -23,7 +23,7 @@ func (s *simulation) schedule(i int, who *account, text string, in time.Duration
 	return job
 }
 
-// ends waits until a job is in a state, and returns it.
+// awaitJob waits until a job is in the given state, and returns it.
 func (s *simulation) ends(i int, who *account, id string, state social.JobState) (job social.Job) {
 	s.t.Helper()
 	s.eventually("the job ends", func() error {
@@ -35,7 +35,7 @@ func (s *simulation) ends(i int, who *account, id string, state social.JobState)
 	return job
 }
 
-// transfer sends or gets a file.
+// transfer uploads or downloads a file.
 func (s *simulation) transfer(want, i int, who *account, method, path string, file []byte, header ...string) *httptest.ResponseRecorder {
 	s.t.Helper()
 	r, w := httptest.NewRequest(method, path, bytes.NewReader(file)), httptest.NewRecorder()
@@ -49,7 +49,7 @@ func (s *simulation) transfer(want, i int, who *account, method, path string, fi
 	return w
 }
 
-// submit uploads a file, and returns the id of what it became.
+// submit uploads a file, and returns the id in the reply.
 func (s *simulation) submit(want, i int, who *account, path string, file []byte) string {
 	s.t.Helper()
 	var made struct{ ID string }
@@ -86,7 +86,7 @@ func TestAScheduledPostAppearsOnceAndOnTimeWhicheverNodeIsAway(t *testing.T) {
 						s.start(away)
 					}
 					s.converge()
-					s.expect(http.StatusOK, away, ada, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil) // as if the worker had died before it could tell
+					s.expect(http.StatusOK, away, ada, "POST", "/v1/jobs/"+job.ID+"/retry", nil, nil) // as if the worker had died before reporting completion
 					time.Sleep(20 * time.Second)
 					s.ends(away, ada, job.ID, social.JobDone)
 					want = slices.Insert(want, 0, text)
@@ -154,7 +154,7 @@ func TestWhatCannotBePublishedIsRefusedOrEndsWithItsReason(t *testing.T) {
 		if job = s.ends(0, ada, job.ID, social.JobDead); job.Attempts != 1 || !strings.Contains(job.Error, "no such post") {
 			t.Errorf("the answer to a deleted post ended as %+v", job)
 		}
-		// A payload of the client's own could name the file of another account.
+		// A payload supplied by the client could name another account's file.
 		queue := "/v1/queues/" + social.ImportsQueue
 		s.expect(http.StatusUnprocessableEntity, 0, ada, "POST", queue+"/jobs", map[string]any{"payload": 1}, nil)
 		s.expect(http.StatusUnprocessableEntity, 0, ada, "PUT", queue+"/schedules/often", map[string]any{"cron": "* * * * *", "payload": 1}, nil)

@@ -17,7 +17,7 @@ import (
 	"grapevine/store/archive"
 )
 
-// through runs requests through the handler of a simulated node.
+// handlerTransport sends requests to the handler of a simulated node.
 type through struct{ http.Handler }
 
 // RoundTrip implements http.RoundTripper.

@@ -16,13 +16,14 @@ import (
 	"grapevine/services/social"
 )
 
-// settlement is a cluster of machines that share a secret.
+// machineCluster is a cluster of machines that share a secret.
 type settlement struct {
 	secret string // a file
 	nodes  []config.Ready
 }
 
-// settle starts n nodes with a ring of 2^bits partitions. An empty secret makes one.
+// startCluster starts n nodes with a ring of 2^bits partitions. If secret is empty, a new one is
+// generated.
 func settle(t *testing.T, n, bits int, secret string) settlement {
 	t.Helper()
 	s := settlement{secret: secret}
@@ -40,7 +41,7 @@ func settle(t *testing.T, n, bits int, secret string) settlement {
 	return s
 }
 
-// at returns an operator's client of a node.
+// at returns an operator client for a node.
 func (s settlement) at(t *testing.T, i int) *client.Client {
 	t.Helper()
 	secret, err := config.Config{SecretFile: s.secret}.FindSecret()
@@ -50,7 +51,7 @@ func (s settlement) at(t *testing.T, i int) *client.Client {
 	return client.New("http://"+s.nodes[i].HTTP, client.WithToken(secret.OperatorToken()))
 }
 
-// society is the state of a cluster as its users see it.
+// socialState is the state of a cluster as its users see it.
 type society struct {
 	Users     []social.User
 	Following map[string][]string
@@ -74,7 +75,7 @@ func names(users []social.User) []string {
 	return out
 }
 
-// look reads a society from a node.
+// readSocialState reads the socialState from a node.
 func look(ctx context.Context, api *client.Client, people []person, deleted []string) (society, error) {
 	all := social.PageRequest{Limit: 100}
 	s := society{Following: map[string][]string{}, Followers: map[string][]string{}, Posts: map[string][]social.Post{}, Homes: map[string][]string{}}
@@ -108,8 +109,7 @@ func look(ctx context.Context, api *client.Client, people []person, deleted []st
 	return s, failed
 }
 
-// populate creates five users with posts and follows, some of them edited, ended or
-// deleted.
+// populate creates five users with posts and follows, and then edits or deletes some of these.
 func populate(t *testing.T, s settlement) (people []person, deleted []string) {
 	t.Helper()
 	must := func(err error) {
@@ -148,7 +148,7 @@ func populate(t *testing.T, s settlement) (people []person, deleted []string) {
 	return people, deleted
 }
 
-// sees waits until a node shows a society.
+// awaitSocialState waits until a node shows the wanted state.
 func sees(t *testing.T, api *client.Client, people []person, deleted []string, want society) {
 	t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
@@ -160,11 +160,11 @@ func sees(t *testing.T, api *client.Client, people []person, deleted []string, w
 		if time.Now().After(deadline) {
 			t.Fatalf("the node shows, with %v,\n%+v\nand should show\n%+v", err, got, want)
 		}
-		time.Sleep(20 * time.Millisecond) // between two looks at the condition
+		time.Sleep(20 * time.Millisecond) // polling interval
 	}
 }
 
-// settled waits until all nodes show the same society, with all consequences.
+// settled waits until fan-out is complete and all nodes show the same state.
 func settled(t *testing.T, s settlement, people []person, deleted []string) society {
 	t.Helper()
 	deadline := time.Now().Add(30 * time.Second)
@@ -186,7 +186,7 @@ func settled(t *testing.T, s settlement, people []person, deleted []string) soci
 		if time.Now().After(deadline) {
 			t.Fatalf("the cluster does not settle: %+v, %v", first, err)
 		}
-		time.Sleep(50 * time.Millisecond) // between two looks at the condition
+		time.Sleep(50 * time.Millisecond) // polling interval
 	}
 }
 
@@ -246,7 +246,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 				page, _ = fresh.at(t, 0).With(client.WithToken("")).Users(t.Context(), social.PageRequest{Limit: 100})
 				return len(page.Items) == len(want.Users)+1
 			})
-			wanted.Users = page.Items // with the writer
+			wanted.Users = page.Items // includes the writer's account
 			for i := range fresh.nodes {
 				sees(t, fresh.at(t, i), people, deleted, wanted)
 			}
@@ -255,7 +255,7 @@ func TestABackupUnderLoadRestoresIntoClustersOfOtherSizes(t *testing.T) {
 				t.Errorf("logging in with the old password: %+v, %v", session, err)
 			}
 
-			// Once more: refused, and with resume without effect.
+			// A second restore is rejected, and with resume it has no effect.
 			if _, err := fresh.at(t, 0).RestoreAll(t.Context(), f, false, nil); client.StatusOf(err) != 409 {
 				t.Errorf("restoring into a cluster that has users: %v", err)
 			}

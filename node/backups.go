@@ -8,11 +8,12 @@ import (
 	"grapevine/node/ops/operator"
 )
 
-// backups returns what reads and writes backups of this node.
+// backups returns the service that reads and writes this node's backups.
 func (n *Node) backups() operator.Backups { return operator.Backups{Store: n.store, Blocks: n.blocks} }
 
-// startBackups gives other nodes what they back up and, if there is a depot, takes part in
-// scheduled backups. It returns what is wrong with these.
+// startBackups serves partitions to nodes that take backups and, if backup storage is configured,
+// takes part in scheduled backups. It returns a function that reports problems with the scheduled
+// backups.
 func (n *Node) startBackups(metrics prometheus.Registerer) (problems func() []apitypes.HealthProblem) {
 	gatherer := operator.NewGatherer(n.backups(), !n.cfg.BackupWithoutFiles, n.deps.Transport, n.deps.Members, n.deps.Now)
 	if n.deps.Depot == nil {

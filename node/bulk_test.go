@@ -23,7 +23,7 @@ const fromElsewhere = `{"type":"user","id":"17","username":"ada"}
 {"type":"like","user":"18","post":"5"}
 `
 
-// TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody, whichever node takes the file.
+// TestImportedDataIsServedNormallyWithoutNotifications holds whichever node receives the file.
 func TestWhatComesFromElsewhereIsServedLikeAllElseAndTellsNobody(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {

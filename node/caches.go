@@ -8,8 +8,8 @@ import (
 	"grapevine/services/platform/cache"
 )
 
-// cacheFigures is a Prometheus collector for the caches of the services, by name. It
-// reads their counters at each scrape.
+// cacheCollector is a Prometheus collector for the services' caches, by name. It reads their
+// counters at each scrape.
 type cacheFigures map[string]cache.Measured
 
 // cachesOf returns the caches of services, whose names must be unique.

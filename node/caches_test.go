@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// cacheMetric reads a figure of a cache.
+// cacheMetric reads one metric of a cache.
 func (s *simulation) cacheMetric(i int, figure, cache string) float64 {
 	s.t.Helper()
 	return s.metric(i, `grapevine_cache_`+figure+`{cache="`+cache+`"}`)
 }
 
-// metric reads a series from a node's metrics, -1 when it is not there.
+// metric reads a series from a node's metrics. It returns -1 if the series is missing.
 func (s *simulation) metric(i int, series string) float64 {
 	s.t.Helper()
 	w := httptest.NewRecorder()

@@ -20,7 +20,7 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// certificatePace is the interval at which the certificate files are checked.
+// certificateCheckInterval is the interval at which the certificate files are checked.
 const certificatePace = 2 * time.Second
 
 // certificate is the TLS certificate and key of the API, reloaded when their files
@@ -108,8 +108,8 @@ func (c *certificate) load() (changed bool, err error) {
 	return true, nil
 }
 
-// chain puts the certificates of a PEM file in the order in which they are served: that of
-// the key, then each one's issuer. It returns a file that has none for the key as it is.
+// chain sorts the certificates of a PEM file into serving order: the one that matches the key, then
+// each one's issuer. If none matches the key, it returns the file unchanged.
 func chain(file, key []byte) []byte {
 	var certs []*x509.Certificate
 	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {

@@ -142,7 +142,7 @@ func TestANodeWithACertificateServesHTTPSAndSaysSo(t *testing.T) {
 	if reply.StatusCode != http.StatusCreated || reply.ProtoMajor != 2 {
 		t.Errorf("status %d over %s", reply.StatusCode, reply.Proto)
 	}
-	reply, err = modern.Get("https://" + ready.S3 + "/") // its server speaks HTTP/1 alone, whatever a client prefers
+	reply, err = modern.Get("https://" + ready.S3 + "/") // the S3 server only supports HTTP/1, whatever the client prefers
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,19 +17,19 @@ import (
 	"grapevine/store/ring"
 )
 
-// protoChanges asks an owner of partitions for what happened there. The messages are those of
-// services/changes.
+// protoChanges requests the changes to some partitions from their owner. The messages are defined
+// in services/changes.
 const protoChanges = "node/changes"
 
-// readersTopic is where nodes tell of readers that share the changes. HelloQueue bounds the
-// messages that wait to be sent.
+// readersTopic is the topic on which nodes announce readers that share the change feed. helloQueue
+// is the maximum number of announcements that wait to be sent.
 const (
 	readersTopic = "readers of changes"
 	helloQueue   = 64
 )
 
-// keptChanges is how many changes a node keeps for readers of the change feed that were away.
-// They take some 100 bytes each.
+// keptChanges is the number of changes that a node retains for change feed readers that reconnect.
+// Each takes about 100 bytes.
 const keptChanges = 1 << 20
 
 // startChanges starts the change feed.
@@ -40,7 +40,7 @@ func (n *Node) startChanges(metrics prometheus.Registerer) (changeFeed, error) {
 		Announce: func(message []byte) {
 			select {
 			case waiting <- message:
-			default: // it is said again
+			default: // the announcement is repeated later
 			}
 		},
 	})
@@ -90,7 +90,7 @@ func (c changeFeed) Copy(ctx context.Context, p store.Partition, f changes.Filte
 	return c.service.Copy(ctx, p, f, since, take)
 }
 
-// followed implements changes.Nodes.
+// changeNodes implements changes.Nodes.
 type followed struct{ *hosts }
 
 // Cluster implements changes.Nodes.

@@ -41,7 +41,7 @@ func TestACutLinkBetweenTwoNodesFailsNoSignUp(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
 		s.net.Sever(s.nodes[0].id, s.nodes[1].id)
-		time.Sleep(time.Second) // for what was under way
+		time.Sleep(time.Second) // let work in progress finish
 		for i := range 300 {
 			s.signUp(i%2, fmt.Sprint("user", i))
 			time.Sleep(250 * time.Millisecond)

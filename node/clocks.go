@@ -10,31 +10,31 @@ import (
 )
 
 const (
-	// clockKept is how long it is known by how much the clock of a node is ahead.
+	// clockTTL is how long a node's clock offset is cached.
 	clockKept = 10 * time.Second
-	// clockPatience bounds a request for it. The node may be away.
+	// clockTimeout is the timeout for reading the clock of a node, which may be down.
 	clockPatience = 500 * time.Millisecond
 )
 
-// clocks knows by how much the clocks of other nodes are ahead of this node's.
+// clocks caches how far the clocks of other nodes are ahead of this node's.
 type clocks struct {
 	transport p2p.Transport
 	now       func() time.Time
 
 	mu    sync.Mutex
-	known map[p2p.NodeID]*clock // of owners, so there are not more than nodes in the ring
+	known map[p2p.NodeID]*clock // only owners, so at most one entry per ring member
 }
 
 type clock struct {
-	// reading has one element while somebody looks at the rest or asks the node, so that others
-	// wait for the answer.
+	// reading is a lock for the other fields. It is held while the node is queried, so that
+	// concurrent callers wait for the result.
 	reading chan struct{}
 	asked   time.Time // by the monotonic clock
 	ahead   time.Duration
 }
 
-// ahead returns by how much the clock of a node is ahead. If the node does not answer, that is what
-// was known last, and 0 at first.
+// ahead returns how far a node's clock is ahead. If the node does not respond, it returns the last
+// known offset, initially 0.
 func (c *clocks) ahead(ctx context.Context, id p2p.NodeID) time.Duration {
 	if id == c.transport.Self() {
 		return 0

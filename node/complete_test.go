@@ -95,7 +95,7 @@ func TestManyHiddenPostsDoNotEndAListEarly(t *testing.T) {
 		ada := s.signUp(0, "ada")
 		older := s.post(0, ada, "older")
 		time.Sleep(5 * time.Millisecond)
-		for range 2200 { // more than one page examines
+		for range 2200 { // more than one page request scans
 			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": "x", "visibility": "followers"}, nil)
 		}
 		newer := s.post(0, ada, "newer")

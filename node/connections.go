@@ -10,28 +10,29 @@ import (
 )
 
 const (
-	// idleEnough is how long a client must have been silent to lose its connection to another.
+	// minIdleTime is how long a connection must have been idle before it is closed to admit
+	// another.
 	idleEnough = 5 * time.Second
-	// roomAgain is the pause before looking for room again.
+	// acceptRetryDelay is the delay before checking again whether a connection can be accepted.
 	roomAgain = 50 * time.Millisecond
 )
 
-// sparingListener accepts no connection while there is no room for it. To make some it
+// limitingListener accepts no connections while file descriptors are scarce. To free some, it
 // closes idle connections, and then has busy ones closed after their next reply. New clients wait
-// meanwhile.
+// in the meantime.
 type sparingListener struct {
 	net.Listener
 	log     *slog.Logger
-	room    func() bool  // see Deps
+	room    func() bool  // see Deps.CanAccept
 	crowded *atomic.Bool // replies should close their connections
 	closed  atomic.Bool
 	warned  time.Time
 
 	mu   sync.Mutex
-	idle map[net.Conn]time.Time // since when
+	idle map[net.Conn]time.Time // when each became idle
 }
 
-// track is the ConnState of the server.
+// track is the server's ConnState callback.
 func (l *sparingListener) track(c net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -75,6 +76,6 @@ func (l *sparingListener) closeIdle() {
 	}
 	l.mu.Unlock()
 	for _, c := range silent {
-		_ = c.Close() // its goroutine notices, and has it forgotten
+		_ = c.Close() // its goroutine notices, and track then removes it from idle
 	}
 }

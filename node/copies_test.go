@@ -18,8 +18,8 @@ import (
 	"grapevine/services/social"
 )
 
-// notCarried has, for each copy of the data, the fields of accounts and posts that it leaves out, and why. A
-// name stands for the fields below it too.
+// notCarried lists, for each copy of the data, the account and post fields that it omits, and why.
+// A name also covers the fields nested in it.
 var notCarried = map[string]map[string]string{
 	"any": {
 		"post.counts": "follows from likes, reposts and replies", "post.viewer": "depends on the reader", "post.filtered": "depends on the reader", "post.poll.choices": "depends on the reader",
@@ -34,7 +34,7 @@ var notCarried = map[string]map[string]string{
 	"tables": {"post.poll.closed": "follows from ends_at"},
 }
 
-// renewed are the fields to which an import gives other values.
+// reassigned lists the fields that get new values on import.
 var renewed = []string{"post.id", "post.author", "post.imported_at", "post.reply_to", "post.quote", "post.media.id", "post.media.url", "post.media.preview_url"}
 
 func carries(to, field string) bool {
@@ -65,7 +65,7 @@ func fieldsOf(name string, t reflect.Type) (all []string) {
 	return all
 }
 
-// takeOut returns the values of a field of an object that are not zero, and the object without them.
+// extractField returns the non-zero values of a field of an object, and the object without them.
 func takeOut(t *testing.T, object []byte, field string) (values []any, rest []byte) {
 	t.Helper()
 	var walk func(v any, path []string)
@@ -96,8 +96,9 @@ func takeOut(t *testing.T, object []byte, field string) (values []any, rest []by
 	return values, rest
 }
 
-// TestEveryCopyCarriesEveryField fails for a new field of accounts or posts until the account below has it, and
-// export, import, change feed and tables carry it, or notCarried says why not.
+// TestEveryCopyCarriesEveryField fails for a new account or post field until the account below sets
+// it and it survives export, import, the change feed and the tables, or notCarried explains why
+// not.
 func TestEveryCopyCarriesEveryField(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
@@ -168,7 +169,8 @@ func TestEveryCopyCarriesEveryField(t *testing.T) {
 	})
 }
 
-// fillEveryField gives an account and its posts a value in each field. It calls beforeVotes when the posts are there.
+// fillEveryField sets every field of an account and its posts. It calls beforeVotes once the posts
+// exist.
 func (s *simulation) fillEveryField(ada, bob *account, beforeVotes func()) {
 	type object = map[string]any
 	do := func(who *account, method, path string, body any) string {

@@ -9,8 +9,8 @@ import (
 	"grapevine/p2p"
 )
 
-// TestAPostAndAFollowMadeOnTwoSidesOfACutMeet, however long the cut lasted. There are many
-// authors, so that the leaders of their partitions are on either side.
+// TestPostReachesFollowerAddedAcrossSplit holds however long the split lasted. There are many
+// authors, so that both sides have leaders of their partitions.
 func TestAPostAndAFollowMadeOnTwoSidesOfACutMeet(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
@@ -26,7 +26,7 @@ func TestAPostAndAFollowMadeOnTwoSidesOfACutMeet(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				for i, ada := range authors {
 					bob, posts, follows := readers[i], i%2, 1-i%2
-					ada.seen, bob.seen = "", "" // what they did before is everywhere
+					ada.seen, bob.seen = "", "" // their earlier writes have reached all nodes
 					s.post(posts, ada, "by ada")
 					s.expect(http.StatusNoContent, follows, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
 					s.lists(follows, nil, "/v1/users/"+ada.ID+"/followers", fmt.Sprint("bob", i))

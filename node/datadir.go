@@ -10,10 +10,10 @@ import (
 	"strconv"
 )
 
-// DataFormat is the format number of data directories. It is increased by changes that an
-// earlier build would misread, in the engine's keys or in the values. A directory without
-// a number has format 1. Format 2 adds the journals of the engine, and format 3 packed keys in
-// the logs; what earlier formats wrote is read as it is.
+// DataFormat is the format number of data directories. It is increased by changes that an earlier
+// build would misread, in the engine's keys or in the values. A directory without a number has
+// format 1. Format 2 adds the engine's journals, and format 3 adds packed keys in the logs. Data
+// written in earlier formats is read without conversion.
 const DataFormat = 3
 
 // formatFile is the name of the file that holds the format number.

@@ -26,7 +26,7 @@ func TestADataDirectoryOfALaterFormatIsRefusedAndLeftAsItIs(t *testing.T) {
 
 func TestADataDirectoryThatSaysNoFormatIsTakenUp(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(t.TempDir(), "data") // a new one, or one of a build that wrote no number
+	dir := filepath.Join(t.TempDir(), "data") // a new directory, or one from a build that wrote no format number
 	for range 2 {
 		if err := claimFormat(dir); err != nil {
 			t.Fatal(err)

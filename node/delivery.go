@@ -17,7 +17,7 @@ import (
 	"grapevine/store"
 )
 
-// permitted returns which addresses the node may turn to because users say so.
+// permitted returns the filter for addresses that the node may contact at a user's request.
 func (n *Node) permitted() func(netip.Addr) bool {
 	if n.cfg.WebhookAllowPrivate {
 		return func(netip.Addr) bool { return true }

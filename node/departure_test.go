@@ -66,8 +66,8 @@ func (s *simulation) nothingRemains(who *account, made []string, spared ...store
 	})
 }
 
-// entangle makes two accounts interact in every way, each through its own node, and
-// returns the ids of the first one's posts, lists and webhooks.
+// interact makes two accounts interact in every way, each through its own node, and returns the ids
+// of the first one's posts, lists and webhooks.
 func (s *simulation) entangle(i int, who *account, j int, other *account, tag string) (made []string) {
 	s.t.Helper()
 	me, you := "/v1/users/"+who.ID, "/v1/users/"+other.ID
@@ -91,7 +91,7 @@ func (s *simulation) entangle(i int, who *account, j int, other *account, tag st
 	return append(made, list.ID, hook.ID)
 }
 
-// answered makes another account react to an account and its post in every way.
+// react makes another account react to an account and its post in every way.
 func (s *simulation) answered(j int, other *account, id, post string) (answer string) {
 	s.t.Helper()
 	s.expect(http.StatusNoContent, j, other, "PUT", "/v1/posts/"+post+"/like", nil, nil)
@@ -104,7 +104,7 @@ func (s *simulation) answered(j int, other *account, id, post string) (answer st
 	return answer
 }
 
-// answerRows returns the rows of a reply that name the post it replies to.
+// replyRows returns the rows of a reply that refer to its parent post.
 func answerRows(who *account, answer string) []store.Key {
 	return []store.Key{schema.Post(answer), schema.AuthorPost(who.ID, answer)}
 }
@@ -132,7 +132,7 @@ func TestWhatADeletedAccountDidBeyondACutGoesWhenItComes(t *testing.T) {
 	}
 }
 
-// departAcrossACut deletes an account while it remains in use on a node that is cut off.
+// deleteDuringSplit deletes an account while it is still in use on a node that is cut off.
 func (s *simulation) departAcrossACut(lone int) {
 	one, other := (lone+1)%3, (lone+2)%3
 	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
@@ -140,7 +140,7 @@ func (s *simulation) departAcrossACut(lone int) {
 	s.converge()
 	s.net.Partition([]p2p.NodeID{s.nodes[lone].id}, []p2p.NodeID{s.nodes[one].id, s.nodes[other].id})
 	time.Sleep(5 * time.Second)
-	ada.seen, bob.seen = "", "" // new sessions, since the old ones name writes beyond the cut
+	ada.seen, bob.seen = "", "" // new sessions, since the old ones list writes on the other side of the split
 	s.expect(http.StatusNoContent, one, &account{Session: ada.Session}, "DELETE", "/v1/users/@ada", nil, nil)
 	late := s.entangle(lone, ada, lone, bob, "wine")
 	spared := answerRows(bob, s.answered(lone, bob, ada.ID, made[0]))

@@ -37,47 +37,48 @@ type Deps struct {
 
 	// Index stores the search index; nil means in memory.
 	Index text.Engine
-	// Blocks keeps the blocks of files; nil means in memory.
+	// Blocks stores file blocks; nil means in memory.
 	Blocks blocks.Disk
-	// Cache keeps copies of blocks that lie on other nodes; nil means none.
+	// Cache caches blocks that are stored on other nodes; nil means no cache.
 	Cache blocks.Cache
-	// Uploads is the directory where pictures lie while they are prepared; "" is the system's.
+	// Uploads is the directory for images that are being processed; "" means the system's temporary
+	// directory.
 	Uploads string
-	// History is the file in which the node remembers its past; "" means in memory.
+	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
-	// Depot keeps the scheduled backups; nil means that there are none.
+	// BackupStorage stores the scheduled backups; nil disables them.
 	Depot archive.Depot
 	// Rejoins means that this node has been a member of a cluster. With an empty disk it
 	// must then rejoin that cluster instead of creating one.
 	Rejoins bool
-	// Given means that this node was given the secret of a cluster, and has not made it.
+	// SecretGiven means that this node was given a cluster secret instead of generating it.
 	Given bool
-	// Founders returns the gossip addresses of the nodes that may start a cluster
-	// together, sorted: those of --join and this node's own. With nil, a node that is given
-	// a secret starts a cluster at once or, with --join, never.
+	// Founders returns the sorted gossip addresses of the nodes that may bootstrap a cluster
+	// together: those in --join and this node's own. If it is nil, a node that is given a secret
+	// creates a cluster at once without --join, and never with it.
 	Founders func() []string
-	// Admin is the URL at which the node answers operators; "" means that of the API.
+	// Admin is the URL at which the node serves operators; "" means the API's URL.
 	Admin string
 	// Reachable reports whether there is a connection to a peer; nil means Members.Alive.
 	Reachable func(p2p.NodeID) bool
 	// Block cuts the node off from all peers for which blocked returns true. Nil means
 	// that faults cannot be injected.
 	Block func(blocked func(p2p.NodeID) bool)
-	// Room reports whether the API may accept another connection; nil means always.
+	// CanAccept reports whether the API may accept another connection; nil means always.
 	Room func() bool
-	// Yield is that of replica.Config. It may be nil.
+	// Yield is passed to replica.Config. It may be nil.
 	Yield func()
-	// Process has the metrics of the process, for /metrics. Usage has at least its processor time and
-	// memory, and is quick, since the node reads it all the time. Both may be nil.
+	// Process gathers the process metrics for /metrics. Usage gathers at least CPU time and memory,
+	// and must be cheap, since the node reads it continually. Both may be nil.
 	Process, Usage prometheus.Gatherers
-	// Router selects the replicas to ask; nil means by health.
+	// Router selects the replicas to query; nil means routing by health.
 	Router replica.Router
 	// Now is the wall clock; nil means time.Now.
 	Now func() time.Time
 	// Coordinated is called for every write that this node coordinates; see
 	// replica.Config. It may be nil.
 	Coordinated func(store.Partition, causal.Dot, []store.Entry)
-	// Cached reports whether a family may be read from the cache of rows; nil means schema.Cached.
+	// Cached reports whether a family may be read from the row cache; nil means schema.Cached.
 	Cached func(store.Family) bool
 	// HashCost is the cost of password hashes; zero means the default.
 	HashCost users.Cost
@@ -85,7 +86,7 @@ type Deps struct {
 	Webhooks delivery.Poster
 	// DialMail connects to the SMTP server; nil means over TCP.
 	DialMail func(ctx context.Context, network, address string) (net.Conn, error)
-	// Web reads the pages that posts link to; nil means over HTTP, if the configuration has it so.
+	// Web fetches the pages that posts link to; nil means over HTTP, if link previews are enabled.
 	Web previews.Web
 	// PushLimit is the number of followers up to which an author's posts are written to
 	// home timelines; zero means the default of fanout.Config.
@@ -102,8 +103,8 @@ func (f faults) Block(ids []string) {
 	f.block(func(id p2p.NodeID) bool { return slices.Contains(ids, string(id)) })
 }
 
-// found returns the cluster to create at once, or nil if there may be one that the node is
-// to join.
+// initialCluster returns the cluster to create immediately, or nil if the node may have to join an
+// existing one.
 func found(cfg config.Config, deps Deps) *ring.Cluster {
 	if len(cfg.Join) > 0 || deps.Rejoins || deps.Given && deps.Founders != nil {
 		return nil
@@ -118,8 +119,8 @@ func newCluster(cfg config.Config) ring.Cluster {
 	return ring.Cluster{ID: hex.EncodeToString(id[:]), PartitionBits: uint8(cfg.PartitionBits), Copies: cfg.Copies}
 }
 
-// warnOfOverruled logs each setting of this node that has no effect because the cluster
-// was created with another value.
+// warnOfIgnoredSettings logs each setting of this node that has no effect because the cluster was
+// created with another value.
 func (n *Node) warnOfOverruled(made ring.Cluster) {
 	for _, s := range []struct {
 		name       string

@@ -8,12 +8,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// spareDescriptors is how many file descriptors the API leaves to storage, peers and operators,
-// unless that is more than an eighth of all.
+// spareDescriptors is the number of file descriptors reserved for storage, peers and operators. At
+// most an eighth of the limit is reserved.
 const spareDescriptors = 1024
 
-// descriptorsLeft reports whether the next file descriptor is not a spare one. The system hands out
-// the lowest that is free.
+// descriptorsLeft reports whether the next file descriptor is below the reserved range. The system
+// always allocates the lowest free one.
 func descriptorsLeft() bool {
 	next, err := unix.FcntlInt(uintptr(unix.Stderr), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {

@@ -37,7 +37,7 @@ func TestADirectPostReachesThoseInToAndNobodyElse(t *testing.T) {
 		w.done(ada.Post(ctx, aside))
 		w.done(ada.DeletePost(ctx, sure(ada.Post(ctx, directPost("secret: deleted, @carol", "@bob"))).ID))
 
-		// The name in a scheduled post passes to carol before it is published.
+		// Carol takes over the username in a scheduled post before it is published.
 		w.done(ada.SchedulePost(ctx, directPost("secret: later, @carol", "@bob"), time.Now().Add(time.Minute)))
 		w.done(bob.UpdateUser(ctx, client.Me, client.UserPatch{Username: new("robert")}))
 		w.rest()

@@ -63,7 +63,7 @@ func TestANodeAnswersDNSWithTheHealthyNodesItselfFirst(t *testing.T) {
 		for _, s := range found {
 			addrs, err := names.LookupHost(t.Context(), s.Target)
 			if err != nil || len(addrs) != 1 {
-				return nil // it has gone meanwhile
+				return nil // the node has stopped in the meantime
 			}
 			out = append(out, net.JoinHostPort(addrs[0], strconv.Itoa(int(s.Port))))
 		}

@@ -15,11 +15,11 @@ import (
 	"grapevine/node/config"
 )
 
-// heedful is a client of several nodes that checks readiness before each request, and
-// does not retry.
+// readinessClient is a client of several nodes that checks readiness before each request, and does
+// not retry.
 type heedful struct {
 	http   http.Client
-	within time.Duration // the result of readiness is valid for this long
+	within time.Duration // how long a readiness result is reused
 	served atomic.Int64
 	failed sync.Map // what went wrong
 }
@@ -97,8 +97,8 @@ func TestAStopInOrderRefusesNoClientThatHeedsReadiness(t *testing.T) {
 	})
 }
 
-// A proxy that does not ask for readiness may connect right before the node stops to accept
-// connections. It never repeats a POST that it has sent, so the node has to answer it.
+// A proxy that does not check readiness may connect just before the node stops accepting
+// connections. It never retries a POST that it has sent, so the node has to answer it.
 func TestARequestOnAConnectionThatTheNodeAcceptedIsAnswered(t *testing.T) {
 	t.Parallel()
 	s := settle(t, 2, 3, "")
@@ -135,7 +135,8 @@ func TestARequestOnAConnectionThatTheNodeAcceptedIsAnswered(t *testing.T) {
 	<-ended
 }
 
-// A proxy without health checks connects until it is refused, and does not repeat what it has sent.
+// A proxy without health checks keeps connecting until it is refused, and does not retry requests
+// that it has sent.
 func TestWhoeverConnectsWhileANodeStopsIsAnsweredOrRefused(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("other systems reset the connections that wait when a listener is closed")

@@ -21,28 +21,28 @@ import (
 	"grapevine/services/social"
 )
 
-// follower is a program that keeps what the change feed tells.
+// follower is a change feed consumer that stores the objects it receives.
 type follower struct {
 	s       *simulation
 	token   string
 	cursor  string
 	objects map[string]string // by type and id
-	begun   []string          // the posts, in the order in which they came first
-	lines   string            // all that came
+	begun   []string          // the posts, in order of first arrival
+	lines   string            // all lines received
 }
 
 func (s *simulation) follower() *follower {
 	return &follower{s: s, token: config.Secret{1}.OperatorToken(), cursor: client.Beginning, objects: map[string]string{}}
 }
 
-// publicFollower returns a follower with a key for what is public.
+// publicFollower returns a follower whose key is limited to public data.
 func (s *simulation) publicFollower() *follower {
 	f := s.follower()
 	f.token = sure(changes.NewKeys(config.Secret{1}.Key(changes.KeyPurpose)).Encode(changes.Key{Application: "website", Public: true, Until: time.Now().AddDate(0, 1, 0)}))
 	return f
 }
 
-// read takes changes from a node for some time or, if that is 0, until it has everything.
+// read consumes changes from a node for the duration d or, if d is 0, until it has caught up.
 func (f *follower) read(node int, d time.Duration) {
 	f.s.t.Helper()
 	target := "http://node/v1/changes?after=" + f.cursor
@@ -96,7 +96,7 @@ func (f *follower) take(c social.Change) {
 	}
 }
 
-// has returns the objects of a type.
+// has returns the number of objects of a type.
 func (f *follower) has(kind string) (n int) {
 	for name := range f.objects {
 		if strings.HasPrefix(name, kind+" ") {
@@ -106,8 +106,8 @@ func (f *follower) has(kind string) (n int) {
 	return n
 }
 
-// differs returns an object that two followers have in different states, or one alone, and "" if
-// there is none.
+// differs returns an object that differs between two followers or that only one has, or "" if there
+// is none.
 func (f *follower) differs(o *follower) string {
 	for name, object := range f.objects {
 		if o.objects[name] != object {
@@ -122,8 +122,8 @@ func (f *follower) differs(o *follower) string {
 	return ""
 }
 
-// TestWhoFollowsTheChangesHasWhatTheClusterHas, while nodes fail and return, and the reader goes
-// from one to another.
+// TestChangeFeedConsumerConvergesWithCluster holds while nodes crash and restart, and the consumer
+// switches between them.
 func TestWhoFollowsTheChangesHasWhatTheClusterHas(t *testing.T) {
 	t.Parallel()
 	rough := lan
@@ -169,7 +169,7 @@ func TestWhoFollowsTheChangesHasWhatTheClusterHas(t *testing.T) {
 	})
 }
 
-// live acts for an account, on nodes that do not crash.
+// actRandomly performs random actions as an account, on nodes that do not crash.
 func (s *simulation) live(i int, who *account, people []*account, random *rand.Rand) {
 	var posts []string
 	for n := range 40 {

@@ -15,8 +15,8 @@ import (
 	"grapevine/store/ring"
 )
 
-// makeBlocks makes this node's part of the blocks of files. They follow the placement of the rows,
-// and are therefore there before the store of the rows.
+// makeBlocks creates this node's store of file blocks. Blocks follow the placement of rows, so it
+// must exist before the row store is opened.
 func (n *Node) makeBlocks(metrics prometheus.Registerer) {
 	disk := n.deps.Blocks
 	if disk == nil {
@@ -42,7 +42,7 @@ func (n *Node) leadsSlot(slot store.Slot) bool {
 	return n.store.Leads(p) && !n.store.Lags(p)
 }
 
-// startFiles starts to look after the files whose blocks this node keeps, and returns the service
+// startFiles starts maintenance of the files whose blocks this node stores, and returns the service
 // that reads and writes files.
 func (n *Node) startFiles() *files.Service {
 	keeper := files.NewKeeper(files.KeeperConfig{
@@ -62,7 +62,7 @@ func (n *Node) startFiles() *files.Service {
 	})
 }
 
-// problems adds to those of others what is wrong with the files.
+// problems returns a function that adds problems with files to those that others reports.
 func (n *Node) problems(others func() []apitypes.HealthProblem) func() []apitypes.HealthProblem {
 	return func() []apitypes.HealthProblem {
 		missing := n.blocks.Missing()

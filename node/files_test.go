@@ -18,7 +18,7 @@ import (
 	blockstore "grapevine/store/blocks"
 )
 
-// upload keeps a file at a node, as something refers to it.
+// upload stores a file through a node, as a file that is referenced.
 func (s *simulation) upload(at int, data []byte) string {
 	s.t.Helper()
 	f, err := s.nodes[at].Files().Create(s.t.Context(), social.NewID(social.RandomSlot(), time.Now()), bytes.NewReader(data), math.MaxInt64)
@@ -55,7 +55,8 @@ func (s *simulation) blocks(at int) (n int) {
 	return n
 }
 
-// A node's disk is lost, then it is given up, and a file goes only when it is removed.
+// A node loses its disk and is then forgotten. The file is only deleted when it is explicitly
+// removed.
 func TestFilesOutliveADiskAndGoWhenTheyAreRemoved(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, simnet.Options{}, func(s *simulation) {
@@ -151,7 +152,7 @@ func TestANodeShortOfSpaceRefusesUploadsBeforePosts(t *testing.T) {
 	simulate(t, 1, simnet.Options{}, func(s *simulation) {
 		ada := s.signUp(0, "ada")
 		sound := "ID3\x04\x00\x00\x00\x00\x00\x00la"
-		s.nodes[0].blocks.Fill(true) // files leave free what rows need
+		s.nodes[0].blocks.Fill(true) // files must leave free space for rows
 		if got := s.send(0, ada, "POST", "/v1/media", sound); got.Code != 507 {
 			s.t.Errorf("an upload: %d %s", got.Code, got.Body)
 		}

@@ -10,26 +10,26 @@ import (
 	"grapevine/p2p"
 )
 
-// A new node without a secret makes one, and a cluster. One that was given a secret may
-// belong to a cluster that exists already, of which it must never start a second one. It
-// therefore waits first: a cluster that had a member at its address calls that address.
-// If a whole cluster starts at once, each node with the same --join, exactly one of them
-// has to start it: the node with the least address, once more than half of the list wait
-// as it does.
+// A new node without a secret generates one and creates a cluster. A node that was given a secret
+// may belong to an existing cluster, and must never create a second one. It therefore waits first:
+// a cluster that had a member at this address keeps contacting it. If a whole cluster starts at
+// once, with the same --join on every node, exactly one node must bootstrap it: the one with the
+// lowest address, once more than half of the list are waiting with the same list.
 
-// protoWaits asks a node that has no cluster which nodes it expects to start one with:
-// nothing -> a list of gossip addresses in JSON. A node of a cluster refuses.
+// protoBootstrapPeers asks a node without a cluster which nodes it expects to bootstrap one with.
+// The request is empty, and the reply is a JSON list of gossip addresses. A node that is in a
+// cluster returns an error.
 const protoWaits = "node/waits"
 
 const (
 	foundRetry = 200 * time.Millisecond
-	foundWait  = time.Second // for the answer of a peer
-	// foundGrace is the number of tries that pass first, 3 s or, on a busy machine, more:
-	// a cluster calls the addresses of absent members every 2 s.
+	foundWait  = time.Second // for a peer's reply
+	// bootstrapGrace is the number of initial attempts that are skipped, which takes 3 s or, on a
+	// busy machine, longer. A cluster contacts the addresses of absent members every 2 s.
 	foundGrace = 15
 )
 
-// inCluster is the code of the refusal.
+// inCluster is the error code returned by a node that is already in a cluster.
 const inCluster = "unavailable"
 
 func (n *Node) answerWaits(context.Context, p2p.NodeID, []byte) ([]byte, error) {
@@ -42,10 +42,10 @@ func (n *Node) answerWaits(context.Context, p2p.NodeID, []byte) ([]byte, error) 
 	return json.Marshal(n.deps.Founders())
 }
 
-// mayFound reports whether this node may start a cluster if it meets none.
+// mayBootstrap reports whether this node may create a cluster if it finds none.
 func (n *Node) mayFound() bool { return n.deps.Founders != nil && !n.cfg.Edge && !n.deps.Rejoins }
 
-// foundTogether starts the cluster if this node is the one to do it, unless it finds one
+// bootstrap creates the cluster if this node is the one to do so, unless it finds an existing one
 // first.
 func (n *Node) foundTogether(ctx context.Context) {
 	poll := time.NewTicker(foundRetry)
@@ -88,7 +88,7 @@ func (n *Node) isToFound(ctx context.Context) bool {
 		}
 		theirs, joined := n.waitsOf(ctx, m.ID)
 		if joined {
-			return false // that cluster is the one to join
+			return false // join that cluster instead
 		}
 		if slices.Contains(founders, m.Addrs.Gossip) && slices.Equal(theirs, founders) {
 			waiting++
@@ -97,8 +97,8 @@ func (n *Node) isToFound(ctx context.Context) bool {
 	return 2*waiting > len(founders)
 }
 
-// waitsOf returns with which nodes a peer waits to start a cluster, and whether it is in
-// one.
+// bootstrapPeersOf returns the nodes with which a peer is waiting to bootstrap a cluster, and
+// whether it is already in one.
 func (n *Node) waitsOf(ctx context.Context, peer p2p.NodeID) (founders []string, joined bool) {
 	ctx, cancel := context.WithTimeout(ctx, foundWait)
 	defer cancel()

@@ -28,7 +28,7 @@ func FuzzDecodeSeen(f *testing.F) {
 	})
 }
 
-// Whatever the file of peers holds, the node starts, and finds again what it saved.
+// Whatever the peers file contains, the node starts and can read back what it saved.
 func FuzzLoadPeers(f *testing.F) {
 	f.Add([]byte(`["10.0.0.1:7402"]`))
 	f.Add([]byte(`{"a":1}`))

@@ -23,13 +23,13 @@ import (
 	"grapevine/store/badgerdb"
 )
 
-// alone returns a single node on a disk. A push limit of 0 means the default.
+// singleNode returns a single node on a disk. A push limit of 0 means the default.
 func alone(b *testing.B, pushLimit ...int) *node.Node {
 	b.Helper()
 	return together(b, 1, append(pushLimit, 0)[0])[0]
 }
 
-// together returns the nodes of one cluster, each on its own disk, over a network without
+// benchCluster returns the nodes of one cluster, each on its own disk, over a network without
 // delay.
 func together(b *testing.B, count, pushLimit int) []*node.Node {
 	b.Helper()
@@ -104,7 +104,7 @@ func userRow(i int) (id string, m store.Mutation) {
 	return id, store.Mutation{Key: schema.User(id), Op: store.Put, Value: schema.EncodeUser(u)}
 }
 
-// answer measures the requests to a node.
+// benchRequests measures requests to a node.
 func answer(b *testing.B, n *node.Node, targets func(i int) string) {
 	b.Helper()
 	b.ResetTimer()
@@ -142,8 +142,8 @@ func BenchmarkAccountWith100000Followers(b *testing.B) {
 	})
 }
 
-// BenchmarkFacebookGraph measures suggestions and paths in the graph of ego-Facebook,
-// where everybody follows whom it names, both ways.
+// BenchmarkFacebookGraph measures suggestions and paths in the ego-Facebook graph, with each edge
+// as a mutual follow.
 func BenchmarkFacebookGraph(b *testing.B) {
 	f, err := os.Open("../../shared/data/graph-facebook/edges.txt")
 	if err != nil {

@@ -79,8 +79,8 @@ func TestFriendRequestsAreAskedAnsweredAndEndedThroughAnyNode(t *testing.T) {
 		s.everywhere(nil, "/v1/users/@bob/friends", "ada")
 		s.everywhere(bob, "/v1/users/@bob/friend-requests")
 
-		// A friend is removed by one side, and gone on both; a request is declined, and
-		// another withdrawn; a declined one may be made again.
+		// Removing a friend on one side ends the friendship on both. One request is declined and
+		// another withdrawn; a declined request may be sent again.
 		s.expect(http.StatusNoContent, 1, ada, "DELETE", "/v1/users/@ada/friends/@bob", nil, nil)
 		s.everywhere(nil, "/v1/users/@bob/friends")
 		s.everywhere(nil, "/v1/users/@ada/friends")
@@ -94,7 +94,7 @@ func TestFriendRequestsAreAskedAnsweredAndEndedThroughAnyNode(t *testing.T) {
 		s.expect(http.StatusNoContent, 1, cyd, "DELETE", "/v1/users/@cyd/friends/@ada", nil, nil)
 		s.everywhere(ada, "/v1/users/@ada/friend-requests")
 
-		// Those who follow each other are friends, too.
+		// Accounts that follow each other are friends too.
 		s.expect(http.StatusNoContent, 2, ada, "PUT", "/v1/users/@ada/following/@cyd", nil, nil)
 		s.expect(http.StatusNoContent, 1, cyd, "PUT", "/v1/users/@cyd/following/@ada", nil, nil)
 		s.everywhere(nil, "/v1/users/@ada/friends", "cyd")
@@ -238,15 +238,15 @@ func TestAFollowAndABlockOnTwoSidesOfACutEndInABlock(t *testing.T) {
 	}
 }
 
-// crossABlock blocks an account on a node that is cut off while, on the others, the two
-// interact in ways that the block forbids.
+// blockDuringSplit blocks an account on a node that is cut off while, on the other nodes, the two
+// accounts interact in ways that the block forbids.
 func (s *simulation) crossABlock(blocker int) {
 	one, other := (blocker+1)%3, (blocker+2)%3
 	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 	s.converge()
 	s.net.Partition([]p2p.NodeID{s.nodes[blocker].id}, []p2p.NodeID{s.nodes[one].id, s.nodes[other].id})
 	time.Sleep(5 * time.Second)
-	ada.seen, bob.seen = "", "" // new sessions, since the old ones name writes beyond the cut
+	ada.seen, bob.seen = "", "" // new sessions, since the old ones list writes on the other side of the split
 	s.expect(http.StatusNoContent, blocker, ada, "PUT", "/v1/users/"+ada.ID+"/blocks/"+bob.ID, nil, nil)
 	s.expect(http.StatusNoContent, one, bob, "PUT", "/v1/users/"+bob.ID+"/following/"+ada.ID, nil, nil)
 	s.befriend(other, bob, ada.ID, "requested")

@@ -14,12 +14,14 @@ import (
 	"grapevine/services/users"
 )
 
-// protoGuesses carries a users.Guess to the node that counts it, and how long it must wait back.
+// protoGuesses sends a users.Guess to the node that counts it. The reply is how long the client
+// must wait.
 const protoGuesses = "node/guesses/5"
 
-// shareGuesses returns users.Config.CountGuess. One node counts the wrong passwords of an account or
-// a client, so that asking more nodes allows no more guesses. That is the first owner of its id, by
-// name, that answers. If none does, this node counts, so that logins work wherever accounts can be read.
+// shareGuesses returns users.Config.CountGuess. A single node counts the wrong passwords of an
+// account or a client, so that using more nodes allows no extra guesses. It is the first owner of
+// the id, in name order, that responds. If none responds, this node counts, so that logins work
+// wherever accounts can be read.
 func (n *Node) shareGuesses(homes *routing.Homes) func(context.Context, users.Guess) (time.Duration, error) {
 	counter, self := users.NewGuessCounter(), n.deps.Transport.Self()
 	n.deps.Transport.Handle(protoGuesses, func(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) {
@@ -44,7 +46,8 @@ func (n *Node) shareGuesses(homes *routing.Homes) func(context.Context, users.Gu
 			if err == nil && cbor.Unmarshal(reply, &wait) == nil {
 				return wait, nil
 			}
-			// A client can end its request and still read the reply. That must not choose another counter.
+			// A client can cancel its request and still read the reply. That must not select a
+			// different counter.
 			if ctx.Err() != nil {
 				return 0, ctx.Err()
 			}

@@ -16,7 +16,8 @@ import (
 	"grapevine/store"
 )
 
-// keptAs returns the status and the Cache-Control of the reply to somebody's request for a file.
+// cacheControl returns the status and the Cache-Control header of the reply to a user's request for
+// a file.
 func (w *town) keptAs(name string, node int, url string) string {
 	r, reply := httptest.NewRequest(http.MethodGet, url, nil), httptest.NewRecorder()
 	if token := w.tokens[name]; token != "" {
@@ -63,7 +64,7 @@ func TestTheFilesOfAReportedPostStayForModeratorsUntilTheReportIsClosed(t *testi
 		other := sure(w.as("bob", 2).Report(ctx, social.NewReport{Post: edited, Reason: "obscene"}))
 		w.done(ada.DeletePost(ctx, deleted))
 		w.done(ada.RevisePost(ctx, edited, client.PostPatch{Media: &[]string{}}))
-		w.skip(26 * time.Hour) // files that nothing holds are gone
+		w.skip(26 * time.Hour) // unreferenced files are deleted by now
 
 		for i := range 5 {
 			for _, url := range []string{r.Media[0], other.Media[0]} {
@@ -83,13 +84,13 @@ func TestTheFilesOfAReportedPostStayForModeratorsUntilTheReportIsClosed(t *testi
 	})
 }
 
-// skip sets the clocks of all nodes ahead, and lets what is due then happen.
+// advanceClocks moves the clocks of all nodes forward, and lets the work that is then due run.
 func (w *town) skip(d time.Duration) {
 	w.rest()
 	for _, n := range w.nodes {
 		n.ahead.Add(int64(d))
 	}
-	w.says("bob", 0, "time passes") // idle nodes look less often
+	w.says("bob", 0, "time passes") // idle nodes poll less often
 	time.Sleep(time.Minute)
 }
 

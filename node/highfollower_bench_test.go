@@ -91,7 +91,7 @@ func BenchmarkAPostTo100000Followers(b *testing.B) {
 				store.Mutation{Key: schema.Following(id, hub.ID), Op: store.Put})
 		}
 		put(b, n, ms)
-		reader := join(b, n, "reader") // the last that is written to: in the order of ids
+		reader := join(b, n, "reader") // written last, since followers are processed in id order
 		as(b, n, reader, "PUT", "/v1/users/"+reader.ID+"/following/"+hub.ID, nil, nil)
 		idle(b, nodes)
 		for _, which := range []string{"first", "later"} {
@@ -122,9 +122,9 @@ func postTo(b *testing.B, nodes []*node.Node, hub, reader *account) {
 	b.ReportMetric(float64(done.Milliseconds())/float64(b.N), "ms-until-idle")
 }
 
-// BenchmarkHomeWithMergedAuthors measures a page of 40 posts for a reader whose home
-// merges authors of 200 posts each: when nothing has changed since the last, and when
-// one of them has posted.
+// BenchmarkHomeWithMergedAuthors measures a page of 40 posts from a home timeline that merges
+// authors with 200 posts each: when nothing has changed since the last read, and when one of them
+// has posted.
 func BenchmarkHomeWithMergedAuthors(b *testing.B) {
 	for _, authors := range []int{0, 5, 50, 500} {
 		n := alone(b)
@@ -182,8 +182,8 @@ func BenchmarkHomeWithMergedAuthors(b *testing.B) {
 	}
 }
 
-// BenchmarkCountsOfAPage measures the counts of 40 posts, of three kinds each, where none
-// are cached: one call each, and one for all.
+// BenchmarkCountsOfAPage measures three kinds of counts for each of 40 posts, none of them cached:
+// with one call per count, and with one call for all.
 func BenchmarkCountsOfAPage(b *testing.B) {
 	n := alone(b)
 	var ms []store.Mutation

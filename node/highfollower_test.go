@@ -24,8 +24,8 @@ func (s *simulation) merges(i int, reader, author *account, want bool) {
 	})
 }
 
-// TestHomesShowABroadAuthorOnceOnAllNodes relies on the simulations' push limit: an
-// author is high-follower from the third follower.
+// TestHomesShowAHighFollowerAuthorOnceOnAllNodes relies on the simulations' push limit: an author
+// is high-follower from the third follower on.
 func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
@@ -71,8 +71,8 @@ func TestHomesShowAHighFollowerAuthorOnceOnAllNodes(t *testing.T) {
 	})
 }
 
-// TestAnAuthorWhoBecomesBroadOnOneSideOfASplitLosesNobody: the other side has a
-// follower and posts that the first does not know.
+// TestAuthorBecomingHighFollowerDuringSplitReachesAllFollowers gives the other side of the split a
+// follower and posts that the first side does not know about.
 func TestAnAuthorWhoBecomesHighFollowerOnOneSideOfASplitLosesNobody(t *testing.T) {
 	t.Parallel()
 	for lone := range 3 {
@@ -97,7 +97,7 @@ func (s *simulation) highFollowerAcrossACut(lone int) {
 	s.converge()
 	s.net.Partition([]p2p.NodeID{s.nodes[lone].id}, []p2p.NodeID{s.nodes[one].id, s.nodes[other].id})
 	time.Sleep(5 * time.Second)
-	ada.seen, readers[2].seen, readers[3].seen = "", "", "" // new sessions, since the old ones name writes beyond the cut
+	ada.seen, readers[2].seen, readers[3].seen = "", "", "" // new sessions, since the old ones list writes on the other side of the split
 	kim, lea, device := readers[2], readers[3], &account{ID: ada.ID, Session: ada.Session}
 	s.expect(http.StatusNoContent, one, kim, "PUT", "/v1/users/"+kim.ID+"/following/"+ada.ID, nil, nil)
 	s.expect(http.StatusNoContent, lone, lea, "PUT", "/v1/users/"+lea.ID+"/following/"+ada.ID, nil, nil)

@@ -14,8 +14,8 @@ import (
 	"grapevine/p2p/swim"
 )
 
-// copied returns the settings of a node on a copy of a running node's data directory,
-// without its remembered addresses.
+// copiedNode returns the configuration of a node that uses a copy of a running node's data
+// directory, without its saved peer addresses.
 func copied(tb testing.TB, original config.Config) config.Config {
 	tb.Helper()
 	cfg := original
@@ -49,8 +49,8 @@ func TestACopiedIdentityIsRefusedAtTheStartAndTheOriginalServesOn(t *testing.T) 
 	}
 }
 
-// TestACopyThatRanApartEndsWhenItMeetsItsOriginal starts the copy where it can reach
-// nobody, and then a node that knows both.
+// TestIsolatedCopyStopsWhenItMeetsOriginal starts the copy where it can reach no other node, and
+// then starts a node that knows both.
 func TestACopyThatRanApartEndsWhenItMeetsItsOriginal(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
@@ -81,7 +81,7 @@ func TestACopyThatRanApartEndsWhenItMeetsItsOriginal(t *testing.T) {
 	}
 }
 
-// outlive waits until the running processes are older than an identity check takes, so
+// outlastIdentityCheck waits until the running processes are older than an identity check takes, so
 // that their age decides which one continues.
 func outlive(tb testing.TB) {
 	tb.Helper()

@@ -9,12 +9,12 @@ import (
 	"grapevine/store"
 )
 
-// protoInsights asks a node for the figures of some partitions. The messages are those of
+// protoInsights requests a node's statistics for some partitions. The messages are defined in
 // services/insights.
 const protoInsights = "node/insights"
 
-// startInsights starts to count what other nodes and operators ask for, and returns the service
-// that adds up the figures of all nodes, and the cache of those that anyone may know.
+// startInsights starts computing the statistics that other nodes and operators request. It returns
+// the service that sums the statistics of all nodes, and the cache of the public ones.
 func (n *Node) startInsights() (*insights.Service, *insights.Census) {
 	counter := insights.NewCounter(insights.Config{
 		Rows: n.store,
@@ -44,7 +44,7 @@ func (n *Node) versions() []uint64 {
 	return sums
 }
 
-// figured implements insights.Nodes. Partitions are dealt out as for a search.
+// insightNodes implements insights.Nodes. Partitions are assigned to nodes as for a search.
 type figured struct{ *searched }
 
 // Ask implements insights.Nodes.

@@ -14,7 +14,7 @@ import (
 	"grapevine/services/social"
 )
 
-// explained has a node explain something to an operator.
+// explained requests an explanation from a node, as the operator.
 func (s *simulation) explained(i int, id string) client.Explanation {
 	s.t.Helper()
 	return s.explainedTo(theOperator(), i, id)
@@ -72,7 +72,7 @@ func TestAnExplanationSaysWhereAThingIsAndWhyItIsNotSeen(t *testing.T) {
 	})
 }
 
-// says returns an error unless the first sentence of an explanation begins with want.
+// checkVerdict returns an error unless the first sentence of an explanation begins with want.
 func says(e client.Explanation, want string) error {
 	if len(e.Verdict) == 0 || !strings.HasPrefix(e.Verdict[0], want) {
 		return fmt.Errorf("%s: %q, want %q", e.ID, e.Verdict, want)
@@ -150,8 +150,8 @@ func TestAnExplanationShowsAViewerWhatHeMaySee(t *testing.T) {
 	})
 }
 
-// TestWhatAVisitorSeesOfAPartitionDoesNotChangeWithAWrite: he could find out who wrote to
-// whom, and when.
+// TestPartitionDetailsShownToVisitorsDoNotRevealWrites matters because a visitor could otherwise
+// work out who wrote to whom, and when.
 func TestWhatAVisitorSeesOfAPartitionDoesNotChangeWithAWrite(t *testing.T) {
 	t.Parallel()
 	simulate(t, 1, lan, func(s *simulation) {
@@ -218,7 +218,7 @@ func TestNodesMeasureTheirLinksAndClocks(t *testing.T) {
 			t.Fatalf("%+v", l)
 		}
 		for _, link := range l.Links {
-			// A way takes 0.2 to 2 ms, and the clocks of a simulation are one.
+			// One direction takes 0.2 to 2 ms, and all nodes of a simulation share a clock.
 			if !link.Answers || link.RTTMillis < 0.4 || link.RTTMillis > 4 || link.OffsetMillis < -1 || link.OffsetMillis > 1 || link.Version == "" {
 				t.Errorf("%+v", link)
 			}

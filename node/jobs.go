@@ -18,10 +18,11 @@ import (
 	"grapevine/store"
 )
 
-// protoJobs asks the node that leads a queue for jobs. The messages are those of services/jobs.
+// protoJobs requests jobs from the node that leads a queue. The messages are defined in
+// services/jobs.
 const protoJobs = "node/jobs"
 
-// startJobs starts to give the jobs of the partitions that this node leads to workers.
+// startJobs starts dispatching jobs to workers, for the partitions that this node leads.
 func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	broker := jobs.NewBroker(jobs.BrokerConfig{
 		Log: n.store, Rows: n.store,
@@ -57,7 +58,8 @@ func (n *Node) startJobs(metrics prometheus.Registerer) *jobs.Broker {
 	return broker
 }
 
-// startOwnJobs starts to do the jobs that the returned service and moderation take on.
+// startOwnJobs starts running the built-in jobs, such as those that the returned service and
+// moderation enqueue.
 func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives *takeout.Service, moderators *moderation.Service) *builtin.Service {
 	later := &builtin.Service{Jobs: n.jobs, Posts: texts, Takeout: archives, Files: n.files, Hold: moderators.Hold, Now: n.deps.Now}
 	n.parts.add("built-in jobs", until(func(ctx context.Context) {
@@ -68,7 +70,7 @@ func (n *Node) startOwnJobs(broker *jobs.Broker, texts *posts.Service, archives 
 	return later
 }
 
-// brokers implements jobs.Nodes.
+// jobNodes implements jobs.Nodes.
 type brokers Node
 
 // Owners implements jobs.Nodes.

@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkLeaseAmong measures how long a lease takes, through HTTP, on a node with 1,000 waiting
-// jobs and on one with 100,000. They take turns, and it reports the ratio of their medians.
+// jobs and on one with 100,000. It alternates between them, and reports the ratio of their medians.
 func BenchmarkLeaseAmong(b *testing.B) {
 	few, many := withJobs(b, 1000), withJobs(b, 100_000)
 	for _, most := range []int{1, 100} {
@@ -32,7 +32,7 @@ func BenchmarkLeaseAmong(b *testing.B) {
 	}
 }
 
-// withJobs returns the client of a new node, in whose queue q so many jobs wait.
+// withJobs returns a client for a new node with the given number of jobs waiting in queue q.
 func withJobs(b *testing.B, waiting int) *client.Client {
 	at := client.New("http://" + machines(b, 1)[0].HTTP)
 	ada, err := at.SignUp(b.Context(), client.SignUp{Username: "ada", Password: "a long password"})
@@ -53,7 +53,8 @@ func addJobs(b *testing.B, c *client.Client, n int) {
 	}
 }
 
-// timeLease returns how long a lease takes. It then completes the jobs, and adds as many.
+// timeLease returns how long a lease takes. It then completes the jobs, and adds the same number of
+// new ones.
 func timeLease(b *testing.B, c *client.Client, most int) time.Duration {
 	began := time.Now()
 	leased, err := c.LeaseJobs(b.Context(), "q", client.LeaseJobs{Max: most, Wait: 10})

@@ -16,7 +16,7 @@ import (
 	"grapevine/services/social"
 )
 
-// workers are the workers of one queue, some at each node, and what they did.
+// workers holds the workers of one queue, several per node, and records their work.
 type workers struct {
 	*simulation
 	who  account
@@ -25,7 +25,7 @@ type workers struct {
 	down int            // the node that is down, -1 for none
 }
 
-// ask sends a request of a worker to its node or, if that is down, to the next.
+// ask sends a worker's request to its node or, if that is down, to the next.
 func (c *workers) ask(i int, path string, body, out any) int {
 	who := c.who // each has a session of its own
 	i %= len(c.nodes)
@@ -64,7 +64,7 @@ func TestJobsRunOnceAndAtLeastOnceWhicheverNodeDies(t *testing.T) {
 				}
 				var accepted []string
 				for n := range 300 {
-					if dies && n%100 == 50 { // each once
+					if dies && n%100 == 50 { // each node crashes once
 						c.mu.Lock()
 						c.down = n / 100
 						c.mu.Unlock()
@@ -105,7 +105,7 @@ func TestAWrongClockAtOneNodeNeitherDelaysJobsNorEndsLeases(t *testing.T) {
 				ada := s.signUp(0, "ada")
 				for i := range s.nodes { // one of them leads the queue
 					s.nodes[i].ahead.Store(int64(wrong))
-					time.Sleep(15 * time.Second) // until the others have seen it
+					time.Sleep(15 * time.Second) // until the others have noticed
 					for at := range s.nodes {
 						s.usesJobs(ada, at)
 					}
@@ -116,7 +116,8 @@ func TestAWrongClockAtOneNodeNeitherDelaysJobsNorEndsLeases(t *testing.T) {
 	}
 }
 
-// usesJobs has a job done by workers with bad luck, of whom each gets it at once.
+// usesJobs takes a job through an expired lease, a failure and lease extensions to completion. Each
+// worker must get the job promptly.
 func (s *simulation) usesJobs(who *account, at int) {
 	s.t.Helper()
 	var made social.Job
@@ -148,8 +149,8 @@ func (s *simulation) usesJobs(who *account, at int) {
 	say("complete", long)
 }
 
-// addOnce adds a job through a node, with the name of its queue as Idempotency-Key, and returns its
-// id, or "" if the node cannot take it.
+// addOnce adds a job through a node, with the queue name as Idempotency-Key. It returns the job's
+// id, or "" if the node cannot accept it.
 func (s *simulation) addOnce(i int, who account, queue, job string) string {
 	r, w := httptest.NewRequest("POST", "/v1/queues/"+queue+"/jobs", strings.NewReader(job)), httptest.NewRecorder()
 	r.Header.Set("Authorization", "Bearer "+who.Session.Token)
@@ -161,8 +162,8 @@ func (s *simulation) addOnce(i int, who account, queue, job string) string {
 	return made.ID
 }
 
-// A node that is cut off has taken requests that the client repeats at another. Whatever has
-// become of the jobs when it returns, its duplicates do not run.
+// A node that is cut off has accepted requests that the client retries on another node. Whatever
+// state the jobs are in when it reconnects, its duplicates do not run.
 func TestARepeatedRequestMakesOneJobThoughTwoNodesTookIt(t *testing.T) {
 	t.Parallel()
 	simulate(t, 5, lan, func(s *simulation) {
@@ -270,7 +271,7 @@ func TestAWorkerTokenWorksOnItsQueueAndNowhereElse(t *testing.T) {
 		forged.Session.Token = strings.TrimSuffix(worker.Session.Token, "a.b") + "other"
 		lease(http.StatusUnauthorized, 1, &forged, "other")
 
-		// A worker that waits when its token is revoked gets nothing more.
+		// A worker that is waiting when its token is revoked gets no more jobs.
 		var waiting sync.WaitGroup
 		waiting.Go(func() { lease(http.StatusUnauthorized, 3, worker, "a.b") })
 		time.Sleep(time.Second)
@@ -291,8 +292,8 @@ func TestAWorkerTokenWorksOnItsQueueAndNowhereElse(t *testing.T) {
 	})
 }
 
-// refusesElsewhere checks that every route that reads a token refuses that of a worker, unless it is
-// declared to take it.
+// refusesElsewhere checks that every route that reads a token rejects a worker token, unless the
+// route is declared to accept one.
 func (s *simulation) refusesElsewhere(worker *account) {
 	var document struct {
 		Paths map[string]map[string]struct {

@@ -55,24 +55,24 @@ func TestOneAccountsLongPostsDoNotEmptyThePublicTimeline(t *testing.T) {
 	})
 }
 
-// overPage is the length of a list with a full page and a next one.
+// overPage is a list length that fills one page and starts another.
 const overPage = social.MaxPage + 1
 
-// longest returns the nth of many different texts of some characters. These take four bytes each
-// if n is even, and six in JSON if it is odd.
+// longest returns the nth distinct text with the given number of characters. Each character takes
+// four bytes if n is even, and six bytes in JSON if n is odd.
 func longest(n, characters int) string {
 	return string(rune(0x20000+n)) + strings.Repeat([]string{"🍇", "<"}[n%2], characters-1)
 }
 
-// longestTag returns the nth hashtag of the greatest size.
+// longestTag returns the nth hashtag of maximum size.
 func longestTag(n int) string {
 	return string(rune(0x20000+n)) + strings.Repeat("𠀀", social.MaxTag-1)
 }
 
-// longestJSON returns a JSON string of some bytes.
+// longestJSON returns a JSON string of the given size in bytes.
 func longestJSON(size int) json.RawMessage { return []byte(`"` + strings.Repeat("<", size-2) + `"`) }
 
-// repeated returns the n values that of makes.
+// repeated returns the n values that the function of produces.
 func repeated[T any](n int, of func(int) T) (all []T) {
 	for i := range n {
 		all = append(all, of(i))
@@ -101,7 +101,8 @@ func (s *simulation) accepted(who *account, method, path string, body any) strin
 	return made.ID
 }
 
-// hasItems reads a list of /v1 through node 0, in the largest pages, until it has at least some items.
+// hasItems reads a /v1 list through node 0, with the largest page size, until it has at least want
+// items.
 func (s *simulation) hasItems(who *account, path string, want int) {
 	s.t.Helper()
 	if !strings.Contains(path, "?") {
@@ -178,7 +179,7 @@ func largestPosts(s *simulation) {
 		s.accepted(bob, "PUT", "/v1/posts/"+id+"/bookmark", nil)
 	}
 	edited := s.accepted(bob, "POST", "/v1/posts", fields{"text": "first", "visibility": "followers"})
-	const edits = 60 // more than fit into a message; fan-out reads all of them for each
+	const edits = 60 // more than fit into one message; fan-out reads all edits for each edit
 	for n := range edits {
 		s.accepted(bob, "PATCH", "/v1/posts/"+edited, fields{"text": longest(2*n, social.MaxText)})
 	}

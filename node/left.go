@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 )
 
-// ErrLeft is returned by New if the node has left its cluster on an operator's request.
-// The error says what to do.
+// ErrLeft is returned by New if the node has left its cluster at an operator's request. The error
+// says what to do.
 var ErrLeft = errors.New("this node has left its cluster and will not rejoin automatically")
 
-// leftFile marks the data directory of a node that has left, so that a service which is
-// started again, as after a reboot, does not bring it back.
+// leftFile marks the data directory of a node that has left, so that restarting the service, for
+// example after a reboot, does not make it rejoin.
 const leftFile = "left"
 
 func checkLeft(dir string) error {

@@ -13,12 +13,12 @@ import (
 	"grapevine/services/social"
 )
 
-// life has the nodes that an app uses in turn, and three of its users.
+// journey holds the nodes that an app uses in turn, and three of its users.
 type life struct {
 	nodes         []config.Ready
 	turn          int
 	ada, bob, eve *app
-	post, event   string // ada's first post, and the last event that bob's stream gave
+	post, event   string // ada's first post, and the last event from bob's stream
 }
 
 // next returns the nodes in turn, so that no two requests in a row go to the same one.
@@ -55,7 +55,7 @@ var chapters = []struct {
 	{"who leaves leaves nothing", leavingIsWhole},
 }
 
-// TestTheLifeOfAnApp runs through everything that the users of an app do.
+// TestAppEndToEnd runs through everything that the users of an app do.
 func TestTheLifeOfAnApp(t *testing.T) {
 	t.Parallel()
 	for _, world := range []struct {
@@ -144,7 +144,8 @@ func followersRead(t *testing.T, l *life) {
 	})
 }
 
-// nextMillisecond lets one pass, since notifications of the same millisecond are in any order.
+// nextMillisecond sleeps for a millisecond, since notifications from the same millisecond have no
+// defined order.
 func nextMillisecond() { time.Sleep(time.Millisecond) }
 
 func actsAreTold(t *testing.T, l *life) {
@@ -170,10 +171,10 @@ func kinds(page client.NotificationPage) []string {
 	return all
 }
 
-// errHeard ends a stream.
+// errReceived ends a stream.
 var errHeard = errors.New("heard")
 
-// hears reads bob's home stream until it delivers a post with a text. Ready, if not nil,
+// receives reads bob's home stream until it delivers a post with the given text. Ready, if not nil,
 // is called when the stream is open.
 func (l *life) hears(t *testing.T, text string, ready func()) {
 	t.Helper()

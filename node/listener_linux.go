@@ -6,14 +6,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handshakeTime is how long a connection that has been begun may take to be complete.
+// handshakeTime is the time allowed for a TCP handshake in progress to complete.
 const handshakeTime = 100 * time.Millisecond
 
-// quiesce lets no further connection begin, and waits up to lastCall until the others are accepted.
-// Close would reset those, with the requests that their clients have sent. A client that comes now
-// is not answered, tries again, and is refused before it has sent anything.
+// quiesce blocks new connections, and waits up to finalServeTime until the pending ones are
+// accepted. Close would reset those, losing the requests that their clients have already sent. A
+// client that connects now gets no response, retries, and is refused before it has sent anything.
 func (l listener) quiesce() {
-	const flags, syn = 13, 0x02 // in the header of TCP
+	const flags, syn = 13, 0x02 // in the TCP header
 	dropSYN := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: flags},
 		{Code: unix.BPF_JMP | unix.BPF_JSET | unix.BPF_K, K: syn, Jf: 1},

@@ -14,7 +14,7 @@ import (
 	"grapevine/store"
 )
 
-// protoLive subscribes to lists at a node that owns them. The messages are those of
+// protoLive subscribes to lists on a node that owns them. The messages are defined in
 // services/live.
 const protoLive = "node/live"
 
@@ -38,12 +38,12 @@ func (n *Node) startLive(metrics prometheus.Registerer, posts live.Posts, inbox 
 	return streams{n.live}
 }
 
-// logInsTopic carries the ids of accounts of which log-ins have ended.
+// logInsTopic carries the ids of accounts that have had logins revoked.
 const logInsTopic = "log-ins"
 
-// followLogIns makes the streams of a log-in end with it, on whatever node it is ended.
-// Owners notice it by the rows; all others are told. A stream that missed both ends when its
-// token is checked next.
+// followLogIns closes a login's streams when the login is revoked, on whichever node that happens.
+// Owners notice the changed rows; all other nodes are notified. A stream that misses both closes at
+// its next token check.
 func (n *Node) followLogIns() (err error) {
 	n.logIns, err = n.deps.Broadcaster.Join(logInsTopic, func(_ p2p.NodeID, user []byte) { n.live.Doubt(string(user)) })
 	if err != nil {
@@ -54,7 +54,7 @@ func (n *Node) followLogIns() (err error) {
 	return nil
 }
 
-// logInEnded tells all nodes that log-ins of an account have ended.
+// logInEnded notifies all nodes that logins of an account have been revoked.
 func (n *Node) logInEnded(ctx context.Context, user string) {
 	n.live.Doubt(user)
 	if err := n.logIns.Publish(ctx, []byte(user)); err != nil {
@@ -74,7 +74,7 @@ func (s streams) Open(ctx context.Context, who social.Identity, channels []strin
 	return opened, nil
 }
 
-// hosts implements live.Nodes.
+// liveNodes implements live.Nodes.
 type hosts Node
 
 // Partitions implements live.Nodes.

@@ -10,7 +10,7 @@ import (
 	"grapevine/services/social"
 )
 
-// changes returns the distinct edits and deletions that a stream has told of.
+// changes returns the distinct edits and deletions that a stream has delivered.
 func (l *listener) changes() []string {
 	var all []string
 	for _, e := range l.events() {
@@ -39,7 +39,7 @@ func TestEveryNodeTellsThoseWhoSeeAPostOfItsEditAndDeletion(t *testing.T) {
 		stranger, usual := s.listen(4, eve, channels, ""), s.listen(3, bob, "home", "")
 		defer stranger.stop()
 		defer usual.stop()
-		time.Sleep(5 * time.Second) // until the owners know who listens
+		time.Sleep(5 * time.Second) // until the owners know of the subscriptions
 		var want []string
 		tells := func(event string) {
 			want = append(want, event)

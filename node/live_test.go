@@ -41,8 +41,7 @@ func (l *listener) Write(b []byte) (int, error) {
 	return l.text.Write(b)
 }
 
-// listen opens a stream on a node. After, when not empty, is the id of the last event
-// that was taken.
+// listen opens a stream on a node. After, if not empty, is the id of the last event received.
 func (s *simulation) listen(i int, who *account, channels, after string) *listener {
 	s.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -78,7 +77,7 @@ func (l *listener) body() string {
 	return l.text.String()
 }
 
-// told is a decoded event.
+// streamEvent is a decoded event.
 type told struct {
 	id, event string
 	data      struct {
@@ -126,8 +125,8 @@ func (l *listener) last() string {
 	return id
 }
 
-// behindTheLast returns the items after the last event with an id. They are repeated when
-// the stream resumes.
+// itemsAfterLastID returns the items after the last event with an id. They are repeated when the
+// stream resumes.
 func (l *listener) behindTheLast() []string {
 	events := l.events()
 	for i, e := range slices.Backward(events) {
@@ -138,7 +137,7 @@ func (l *listener) behindTheLast() []string {
 	return say(events)
 }
 
-// heard returns the distinct items with their channels, sorted.
+// received returns the distinct items with their channels, sorted.
 func (l *listener) heard() []string { return say(l.events()) }
 
 func say(events []told) []string {
@@ -159,7 +158,7 @@ func say(events []told) []string {
 	return slices.Compact(all)
 }
 
-// hears waits until a stream has delivered exactly these items, in any order.
+// expectItems waits until a stream has delivered exactly these items, in any order.
 func (l *listener) hears(want ...string) {
 	l.s.t.Helper()
 	slices.Sort(want)
@@ -171,7 +170,7 @@ func (l *listener) hears(want ...string) {
 	})
 }
 
-// hearsOf waits until the stream has delivered an item, among others.
+// expectItem waits until the stream has delivered an item, possibly among others.
 func (l *listener) hearsOf(what string) {
 	l.s.t.Helper()
 	l.s.eventually(fmt.Sprintf("the stream on node %d tells %q", l.node, what), func() error {
@@ -263,10 +262,11 @@ func TestWhatComesLateFromTheOtherSideOfACutIsTold(t *testing.T) {
 		early.stop()
 		s.net.Heal()
 		l.hears("home from the left", "home from the right", "public from the left", "public from the right")
-		// Its place is between what the stream had told: a time would not find it.
+		// It sorts between items that the stream has already delivered, so resuming by time would
+		// miss it.
 		again := s.listen(0, bob, "home", early.last())
 		defer again.stop()
-		again.hearsOf("home from the left") // and again, it may be, what early had
+		again.hearsOf("home from the left") // possibly with items that early already received
 	})
 }
 
@@ -493,7 +493,7 @@ func TestAStreamOfHomeTellsOfAuthorsWhosePostsAreMergedIn(t *testing.T) {
 		s.post(2, ada, "meanwhile")
 		again := s.listen(4, readers[2], "home", all[0].last())
 		defer again.stop()
-		again.hears("home before", "home meanwhile", "home to many") // those of a minute before the last come again
+		again.hears("home before", "home meanwhile", "home to many") // items from the minute before the last one are repeated
 		s.expect(http.StatusNoContent, 0, readers[2], "DELETE", "/v1/users/"+readers[2].ID+"/following/@ada", nil, nil)
 		for i := range s.nodes {
 			s.merges(i, readers[2], ada, false)

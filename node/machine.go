@@ -43,7 +43,7 @@ type Machine struct {
 	parts    closers
 	listener net.Listener // of the API
 	admin    net.Listener // for operators; nil if the API serves them
-	s3       net.Listener // for clients of S3; nil if there is no --s3
+	s3       net.Listener // for S3 clients; nil without --s3
 	host     *libp2pnet.Host
 	swim     *swim.Swim
 	engine   *badgerdb.DB
@@ -188,7 +188,7 @@ func (m *Machine) listen(cfg config.Config, metrics prometheus.Registerer) error
 	}
 	if encrypted != nil {
 		encrypted = encrypted.Clone()
-		encrypted.NextProtos = []string{"http/1.1"} // all that its server speaks
+		encrypted.NextProtos = []string{"http/1.1"} // the only protocol that the S3 server supports
 	}
 	m.s3, err = m.bind("--s3", cfg.S3, encrypted)
 	return err
@@ -196,7 +196,7 @@ func (m *Machine) listen(cfg config.Config, metrics prometheus.Registerer) error
 
 func (m *Machine) bind(flag, addr string, encrypted *tls.Config) (net.Listener, error) {
 	var plain net.ListenConfig
-	plain.SetMultipathTCP(false) // its sockets take no filter, which quiesce needs
+	plain.SetMultipathTCP(false) // multipath sockets do not support the filter that quiesce needs
 	tcp, err := plain.Listen(context.Background(), "tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
@@ -206,7 +206,7 @@ func (m *Machine) bind(flag, addr string, encrypted *tls.Config) (net.Listener, 
 		l.Listener = tls.NewListener(tcp, encrypted)
 	}
 	m.parts.add("the listener of "+flag, func() error {
-		if err := l.Close(); !errors.Is(err, net.ErrClosed) { // as the HTTP server usually did
+		if err := l.Close(); !errors.Is(err, net.ErrClosed) { // the HTTP server has usually closed it already
 			return err
 		}
 		return nil
@@ -350,7 +350,7 @@ func (m *Machine) leave() error {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTime)
 	defer cancel()
 	if err := m.swim.Leave(ctx); err != nil {
-		// The others will detect it. If all nodes stop at once, there is nobody to tell.
+		// The others will detect it. If all nodes stop at once, there is nobody to notify.
 		m.log.Debug("could not notify the other nodes", "error", err)
 	}
 	return m.swim.Close()

@@ -115,8 +115,8 @@ func TestAMachineServesTheMetricsOfItsProcessWithItsOwn(t *testing.T) {
 	}
 }
 
-// TestANodeWhosePortTheSystemChoseReturnsWhereTheOthersLookForIt tries several times,
-// because another test may take the port while the node is down.
+// TestRestartedNodeReusesSystemChosenPort makes several attempts, because another test may take the
+// port while the node is down.
 func TestANodeWhosePortTheSystemChoseReturnsWhereTheOthersLookForIt(t *testing.T) {
 	t.Parallel()
 	cfg := config.Default(t.TempDir())
@@ -143,7 +143,7 @@ func TestANodeThatIsGivenOtherCopiesOrPartitionsThanItsClusterHasSaysThatTheyHav
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = f.Close() }) // of a log that is read by now
+		t.Cleanup(func() { _ = f.Close() }) // the log has been read by now
 		machineWith(t, cfg, slog.New(slog.NewTextHandler(f, nil)))
 		text, err := os.ReadFile(f.Name())
 		if err != nil {

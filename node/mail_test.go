@@ -15,7 +15,7 @@ import (
 	"grapevine/node/config"
 )
 
-// acceptOne plays an SMTP server that hangs up as soon as it has accepted a message.
+// acceptOne acts as an SMTP server that hangs up as soon as it has accepted a message.
 func acceptOne(conn net.Conn, inbox chan<- []byte) {
 	defer conn.Close()
 	c := textproto.NewConn(conn)

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// process returns process 7 of a made-up /proc, with files of these contents.
+// process returns process 7 of a fake /proc with the given files.
 func process(t *testing.T, files map[string]string) procfs.Proc {
 	t.Helper()
 	proc := t.TempDir()

@@ -81,8 +81,8 @@ func TestEveryMetricOfTheAlertsAndTheDashboardIsServed(t *testing.T) {
 	}
 }
 
-// TestEveryAlertIsTriedFiringAndAtRest reads the unit tests of the alerts, and has
-// promtool run them where it is installed.
+// TestEveryAlertIsTestedFiringAndInactive reads the alerts' unit tests, and runs them with promtool
+// if it is installed.
 func TestEveryAlertIsTriedFiringAndAtRest(t *testing.T) {
 	t.Parallel()
 	var file struct {
@@ -129,10 +129,10 @@ func TestTheLabelsOfTheAlertsAndTheDashboardAreThoseOfTheMetrics(t *testing.T) {
 			for _, match := range labelMatcher.FindAllStringSubmatch(selector[2], -1) {
 				label, value := match[1], match[3]
 				if label == "instance" || label == "job" {
-					continue // of the scrape
+					continue // added by the scrape
 				}
 				if match[2] != "=" || label == "class" {
-					value = "" // a class of replies is there after the first of them
+					value = "" // a status class only appears after the first such reply
 				}
 				line := regexp.MustCompile(`(?m)^` + selector[1] + `\{[^}]*\b` + label + `="` + value)
 				if !line.MatchString(served) {

@@ -27,7 +27,7 @@ func (w *town) waiting(node int) []social.Report {
 	return sure(w.as("mia", node).Reports(w.t.Context(), social.ReportOpen, firstPage)).Items
 }
 
-// finds returns how many public posts, posts with "grapes", hashtags and trends somebody finds.
+// finds returns how many public posts, posts with "grapes", hashtags and trends a user finds.
 func (w *town) finds(name string, node int) []int {
 	c, ctx := w.as(name, node), w.t.Context()
 	return []int{
@@ -140,7 +140,7 @@ func TestASuspensionClosesTheSideDoorsToo(t *testing.T) {
 			w.moderate(0, social.NewAction{Action: step.act, User: "@ada"})
 			w.rest()
 			w.done(w.as("bob", 0).Publish(ctx, client.NewMessage{Channel: "news", Message: "hello"}))
-			time.Sleep(5 * time.Minute) // until a delivery that is held back has been given up
+			time.Sleep(5 * time.Minute) // until a held delivery has been abandoned
 			public.read(0, 0)
 			all.read(0, 0)
 			w.same(step.want, w.as(visitor, 0).LoadMedia(ctx, picture.URL, io.Discard) == nil,
@@ -235,7 +235,7 @@ func TestANewAccountIsLimitedUntilItHasAHistory(t *testing.T) {
 		w.nodes[0].ahead.Store(int64(49 * time.Hour))
 		w.done(w.as("ada", 0).Post(ctx, link))
 		for range 20 {
-			w.same("true", held("bob")) // as old, and without a history
+			w.same("true", held("bob")) // equally old, but without a history
 		}
 		w.refused(409, "awaiting review")(w.as("bob", 0).Post(ctx, link))
 	})

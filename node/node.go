@@ -54,13 +54,12 @@ import (
 )
 
 const (
-	// drainTime bounds how long requests in flight may take after the node was told to
-	// stop.
+	// drainTime is the maximum time for requests in flight to finish once the node is stopping.
 	drainTime = 10 * time.Second
-	// lastCall is how long a node that drains serves who is connected after it has stopped
-	// to accept connections.
+	// finalServeTime is how long a draining node keeps serving existing connections after it stops
+	// accepting new ones.
 	lastCall = time.Second
-	// leaveTime bounds the announcement to the others that the node stops.
+	// leaveTime is the timeout for announcing to the other nodes that this one is stopping.
 	leaveTime = 2 * time.Second
 )
 
@@ -125,7 +124,7 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	}
 	rules := &policy.Service{Rows: n.store, Current: n.store.Current, Now: n.deps.Now}
 	broker := n.startJobs(metrics)
-	var accounts *users.Service // it sends mail, and makes the messages of resets
+	var accounts *users.Service // it sends mail, and also builds the password reset messages
 	err := n.startMail(func(ctx context.Context, username, address string) ([]social.MailMessage, error) {
 		return accounts.ResetMessages(ctx, username, address)
 	})
@@ -155,7 +154,8 @@ func (n *Node) build(metrics *prometheus.Registry) error {
 	if err != nil {
 		return fmt.Errorf("timelines: %w", err)
 	}
-	// The pages that texts keeps are made from the caches before it.
+	// The order matters: the pages that postService caches are built from the caches listed before
+	// it.
 	n.caches.Store(&[]store.Invalidator{accounts.Invalidate, relations.Invalidate, texts.Invalidate, timelines.Invalidate, rules.Invalidate})
 	n.parts.add("the rules of the community", n.onceServing(rules.Run))
 	n.parts.add("poll closing", n.onceServing(func(ctx context.Context) {
@@ -305,7 +305,7 @@ func (n *Node) openStore(metrics prometheus.Registerer) error {
 	return nil
 }
 
-// startOperator starts to answer operators, and the other nodes that are asked by them.
+// startOperator starts serving operators, and other nodes that query this one on their behalf.
 func (n *Node) startOperator(metrics *prometheus.Registry, texts *posts.Service, indexed func(store.Partition) bool) {
 	n.operator = operator.New(operator.Config{
 		Store: n.store, Engine: n.deps.Engine, Transport: n.deps.Transport, Members: n.deps.Members, Reachable: n.deps.Reachable, Posts: texts,
@@ -331,7 +331,7 @@ func (n *Node) coordinated(p store.Partition, dot causal.Dot, rows []store.Entry
 	}
 }
 
-// addCache has one more cache told of changes. It is for the node's start.
+// addCache registers another cache for invalidation. It is only for use during startup.
 func (n *Node) addCache(invalidate store.Invalidator) {
 	caches := append(slices.Clone(*n.caches.Load()), invalidate)
 	n.caches.Store(&caches)
@@ -370,7 +370,7 @@ func (n *Node) startFanout(metrics prometheus.Registerer) error {
 	return nil
 }
 
-// onceServing is until for a part that needs the ring.
+// onceServing is like until, but waits for the ring before it calls run.
 func (n *Node) onceServing(run func(context.Context)) func() error {
 	return until(func(ctx context.Context) {
 		select {
@@ -393,8 +393,7 @@ func (n *Node) Handler() http.Handler { return n.handler }
 // ID returns the node's identity.
 func (n *Node) ID() p2p.NodeID { return n.deps.Transport.Self() }
 
-// Record remembers the node's load and what it sees happen, until ctx ends. See
-// Deps.History.
+// Record records the node's load and events until ctx ends. See Deps.History.
 func (n *Node) Record(ctx context.Context) { n.operator.Record(ctx) }
 
 // Active reports whether the node is a full member of the ring and has caught up.
@@ -406,7 +405,7 @@ func (n *Node) Store() *replica.Store { return n.store }
 // Files returns the service that reads and writes files.
 func (n *Node) Files() *files.Service { return n.files }
 
-// Jobs returns the service that keeps queues of jobs.
+// Jobs returns the job queue service.
 func (n *Node) Jobs() *jobs.Service { return n.jobs }
 
 // Objects returns the object store.
@@ -418,8 +417,8 @@ func (n *Node) Close() error {
 	return n.parts.close()
 }
 
-// Left reports whether the node has left the ring on an operator's request. The others
-// then hold all its data.
+// Left reports whether the node has left the ring at an operator's request. The others then hold
+// all its data.
 func (n *Node) Left() bool {
 	select {
 	case <-n.store.Left():
@@ -429,9 +428,9 @@ func (n *Node) Left() bool {
 	}
 }
 
-// serve serves the API until ctx ends or the node has left the ring. If there is a listener
-// admin, it alone answers operators. At the end, the node first drains; see linger. It then
-// waits for requests in flight.
+// serve serves the API until ctx ends or the node has left the ring. If admin is not nil, only that
+// listener serves operators. On shutdown the node first drains (see linger), and then waits for
+// requests in flight.
 func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.Ready) error {
 	server := gateway.Server(http.HandlerFunc(n.answer), n.log)
 	sparing := &sparingListener{Listener: api, log: n.log, room: n.deps.Room, crowded: &n.crowded, idle: map[net.Conn]time.Time{}}
@@ -479,16 +478,15 @@ func (n *Node) serve(ctx context.Context, api, admin net.Listener, ready config.
 	return nil
 }
 
-// errUnfit is the cause of cancellation for a node that must stop serving at once.
+// errFatal is the cancellation cause for a node that must stop serving at once.
 var errUnfit = errors.New("fatal error; stopping the node")
 
-// linger keeps serving for DrainSeconds while the node reports itself as not ready, so
-// that load balancers, DNS and peers turn to other nodes before requests are refused. It
-// returns early if the server fails. It does not wait if no other node is alive, or if
-// this one is unfit to serve.
+// linger keeps serving for DrainSeconds while the node reports itself as not ready, so that load
+// balancers, DNS and peers switch to other nodes before requests are refused. It returns early if
+// the server fails. It does not wait if no other node is alive, or after a fatal error.
 //
-// An http.Server that shuts down drops requests that come in at that moment, and proxies do
-// not repeat a POST. So linger first closes the listeners, and serves whoever got in.
+// An http.Server drops requests that arrive while it shuts down, and proxies do not retry a POST.
+// So linger first closes the listeners, and serves the connections already accepted.
 func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-chan error) error {
 	alone := !slices.ContainsFunc(n.deps.Members.Members(), func(m p2p.Member) bool { return m.Alive && m.ID != n.ID() })
 	if n.cfg.DrainSeconds == 0 || alone || errors.Is(context.Cause(ctx), errUnfit) {
@@ -510,7 +508,7 @@ func (n *Node) linger(ctx context.Context, listeners []net.Listener, failed <-ch
 		if l, ok := l.(interface{ quiesce() }); ok {
 			l.quiesce()
 		}
-		_ = l.Close() // the server says so by failed, which nobody reads any more
+		_ = l.Close() // the server reports this on failed, which is no longer read
 	}
 	time.Sleep(lastCall)
 	return nil

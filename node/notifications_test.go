@@ -30,8 +30,8 @@ func (s *simulation) inbox(i int, who *account, query string) (items []string, p
 	return items, p
 }
 
-// tells waits until a user has exactly these notifications, newest first, on all running
-// nodes.
+// expectNotifications waits until a user has exactly these notifications, newest first, on all
+// running nodes.
 func (s *simulation) tells(who *account, want ...string) client.NotificationPage {
 	s.t.Helper()
 	var page client.NotificationPage
@@ -91,8 +91,8 @@ func TestAnInboxIsTheSameOnEveryNode(t *testing.T) {
 	})
 }
 
-// TestALikeFromBeyondACutIsNotTakenForRead marks notifications as read on both sides of a
-// cut. Those that only the other side has seen must stay unread.
+// TestLikeFromOtherSideOfSplitStaysUnread marks notifications as read on both sides of a split.
+// Those that only the other side has seen must stay unread.
 func TestALikeFromBeyondACutIsNotTakenForRead(t *testing.T) {
 	t.Parallel()
 	simulate(t, 3, lan, func(s *simulation) {
@@ -125,7 +125,7 @@ func TestALikeFromBeyondACutIsNotTakenForRead(t *testing.T) {
 	})
 }
 
-// said waits until a channel has exactly these messages, newest first, on all nodes.
+// expectMessages waits until a channel has exactly these messages, newest first, on all nodes.
 func (s *simulation) said(who *account, channel string, want ...string) {
 	s.t.Helper()
 	for i := range s.nodes {

@@ -23,7 +23,7 @@ import (
 	"grapevine/services/social"
 )
 
-// oauthApp is an app that is registered in a town.
+// oauthApp is an app that is registered with a community.
 type oauthApp struct {
 	*town
 	ID     string `json:"client_id"`
@@ -38,8 +38,8 @@ func (w *town) registerOAuthApp() oauthApp {
 	return app
 }
 
-// sendForm sends pairs of name and value to a node, with a token unless that is empty. It decodes
-// the reply into out unless that is nil.
+// sendForm sends name-value pairs to a node, with token if it is not empty. It decodes the reply
+// into out if that is not nil.
 func (w *town) sendForm(node int, token, method, path string, out any, pairs ...string) *httptest.ResponseRecorder {
 	w.t.Helper()
 	form := url.Values{}
@@ -212,7 +212,7 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 		for _, path := range []string{ada + "/followers", ada + "/following", "statuses/" + post + "/favourited_by", "statuses/" + post + "/reblogged_by"} {
 			lists(visitor, path, "bob dan mia")
 			lists("eve", path, "mia")
-			lists("eve", path+"?limit=1", "mia") // hidden accounts take no place on a page
+			lists("eve", path+"?limit=1", "mia") // hidden accounts do not count towards the page size
 		}
 		lists("ada", ada+"/followers", "bob dan mia")
 		lists("eve", "directory", "ada eve mia")
@@ -231,7 +231,7 @@ func TestMastodonListsOfAccountsRespectBlocksAndMutes(t *testing.T) {
 	})
 }
 
-// busyPushService asks for a pause of ten minutes after each message, and reports when each came.
+// busyPushService requests a ten-minute delay after each message, and reports when each arrived.
 type busyPushService chan time.Time
 
 func (b busyPushService) Send(context.Context, delivery.Request) (delivery.Reply, error) {

@@ -11,7 +11,7 @@ import (
 	"grapevine/node/config"
 )
 
-// root is the operator.
+// root returns the operator's account.
 func root() *account {
 	a := &account{}
 	a.Session.Token = config.Secret{1}.OperatorToken()

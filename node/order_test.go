@@ -10,7 +10,7 @@ import (
 	"grapevine/p2p/simnet"
 )
 
-// A node answers a program several times in a millisecond.
+// A node can serve several requests of one client within a millisecond.
 func TestWhatAnAccountWritesInQuickSuccessionKeepsItsOrder(t *testing.T) {
 	t.Parallel()
 	scattered.simulate(t, simnet.Options{}, func(s *simulation) {

@@ -79,7 +79,7 @@ func TestALeavingNodeNamesTheDeadOneThatItWaitsFor(t *testing.T) {
 	t.Parallel()
 	simulate(t, 4, lan, func(s *simulation) {
 		s.crash(3)
-		time.Sleep(10 * time.Second) // until it is taken for dead
+		time.Sleep(10 * time.Second) // until it is declared dead
 		s.expect(http.StatusAccepted, 2, theOperator(), "POST", "/v1/cluster/leave", nil, nil)
 		s.eventually("it says who holds it up", func() error {
 			var h client.Health

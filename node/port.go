@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// portFile stores the gossip port that the system chose. A restarted node asks for the
-// same port: if all nodes were down at once, none could announce a new one to the others.
+// portFile stores the gossip port that the system chose. A restarted node binds the same port,
+// because if all nodes were down at once, none could announce a new one to the others.
 type portFile string
 
 // load returns 0 if no port is stored.

@@ -61,9 +61,8 @@ func (s *simulation) publish(i int, who *account, text, replyTo string, v social
 	return p.ID
 }
 
-// TestAConversationGoesOnThroughAllNodesAndThoseThatAreLeft likes, reposts, replies,
-// tags, mentions, edits and deletes, each on another node. One node dies in between, and
-// nothing is lost.
+// TestConversationWorksAcrossNodesAndSurvivesCrash likes, reposts, replies, tags, mentions, edits
+// and deletes, each on a different node. One node crashes in between, and nothing is lost.
 func TestAConversationGoesOnThroughAllNodesAndThoseThatAreLeft(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {
@@ -72,8 +71,7 @@ func TestAConversationGoesOnThroughAllNodesAndThoseThatAreLeft(t *testing.T) {
 		root := s.publish(0, ada, "Hello #Grapes, says @bob", "", social.Public)
 		s.shows(1, bob, "/v1/timelines/mentions", root)
 
-		// Marks are one each, however often they are made, and the maker sees them at
-		// once on any node.
+		// Repeated likes and reposts count once, and their author sees them at once on any node.
 		for i := range 3 {
 			s.expect(http.StatusNoContent, i, bob, "PUT", "/v1/posts/"+root+"/like", nil, nil)
 			s.expect(http.StatusNoContent, i, bob, "PUT", "/v1/posts/"+root+"/repost", nil, nil)

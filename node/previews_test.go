@@ -14,7 +14,7 @@ import (
 	"grapevine/node/config"
 )
 
-// library is the web of simulations: each page has its address as the title.
+// fakeWeb replaces the web in simulations. Each page's title is its URL.
 type library struct{}
 
 func (library) Get(_ context.Context, url string) (string, io.ReadCloser, error) {

@@ -22,21 +22,21 @@ import (
 // around a broken link, but brings it to every node several times.
 const protoProgress, progressTopic = "node/progress", "progress"
 
-// progressPatience is how long an owner may take to be connected.
+// progressTimeout is the timeout for connecting to an owner.
 const progressPatience = time.Second
 
-// progressEvery is the least time between two messages to a peer. It is well below the time after
-// which other owners take over.
+// progressEvery is the minimum interval between two messages to a peer. It is well below the time
+// after which other owners take over.
 const progressEvery = 500 * time.Millisecond
 
-// progressChunk bounds the writes in one message.
+// progressChunk is the maximum number of writes in one message.
 const progressChunk = 8192
 
-// progressQueue bounds the messages that wait to be sent. If one is dropped, other
+// progressQueue is the maximum number of messages that wait to be sent. If one is dropped, other
 // owners may repeat the work.
 const progressQueue = 64
 
-// progress tells the other owners of the progress of the fan-out, without blocking it.
+// progress reports fan-out progress to the other owners, without blocking the fan-out.
 type progress struct {
 	transport p2p.Transport
 	topic     p2p.Topic
@@ -71,7 +71,7 @@ func newProgress(deps Deps, ring func() *ring.Ring, log *slog.Logger, done func(
 	return &progress{deps.Transport, topic, deps.Members.Alive, ring, log, make(chan []store.Seen, progressQueue)}, nil
 }
 
-// announce queues writes to be told of. It never blocks.
+// announce queues writes to be reported. It never blocks.
 func (p *progress) announce(done []store.Seen) {
 	for chunk := range slices.Chunk(done, progressChunk) {
 		select {
@@ -82,7 +82,7 @@ func (p *progress) announce(done []store.Seen) {
 	}
 }
 
-// run sends what has been announced until ctx ends.
+// run sends the queued announcements until ctx ends.
 func (p *progress) run(ctx context.Context) {
 	for {
 		select {
@@ -102,7 +102,7 @@ func (p *progress) run(ctx context.Context) {
 	}
 }
 
-// send tells each living peer of the writes to partitions that it owns or is coming to own.
+// send reports to each live peer the writes to partitions that it owns or is about to own.
 func (p *progress) send(ctx context.Context, done []store.Seen) {
 	r, concerned := p.ring(), map[p2p.NodeID][]store.Seen{}
 	for _, s := range done {

@@ -19,7 +19,7 @@ import (
 
 var aWrite = store.Seen{Partition: 7, Dot: causal.Dot{Replica: 1 << 63, Seq: 300}}
 
-// newsroom is six nodes that do nothing but tell of progress and hear of it.
+// progressCluster is six nodes that only send and receive progress.
 type newsroom struct {
 	t     *testing.T
 	net   *simnet.Network
@@ -35,7 +35,7 @@ type deaf struct{ p2p.Transport }
 
 func (deaf) Handle(string, p2p.Handler) {}
 
-// inNewsroom runs a test with nodes a to f, of which f is joining.
+// withProgressCluster runs a test with nodes a to f, of which f is joining.
 func inNewsroom(t *testing.T, unreached p2p.NodeID, test func(*newsroom)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -74,7 +74,7 @@ func (r *newsroom) join(id p2p.NodeID, unreached bool) {
 	go news.run(r.t.Context())
 }
 
-// hearing returns what each node hears after something is done.
+// receivedAfter calls do, and returns what each node then receives.
 func (r *newsroom) hearing(do func()) map[p2p.NodeID][]store.Seen {
 	do()
 	time.Sleep(time.Second)
@@ -84,7 +84,8 @@ func (r *newsroom) hearing(do func()) map[p2p.NodeID][]store.Seen {
 	return maps.Clone(r.heard)
 }
 
-// announce has node a announce a write to each partition. It returns them, and what each node heard.
+// announce makes node a announce a write to each partition. It returns the writes, and what each
+// node received.
 func (r *newsroom) announce() (done []store.Seen, heard map[p2p.NodeID][]store.Seen) {
 	for p := range r.ring.Partitions() {
 		done = append(done, store.Seen{Partition: store.Partition(p), Dot: aWrite.Dot})
@@ -99,7 +100,8 @@ func (r *newsroom) storedBy(node p2p.NodeID, done []store.Seen) []store.Seen {
 	})
 }
 
-// expectOnlyOwnersToHear checks that each of some nodes hears once of what it stores, and of nothing else.
+// expectOnlyOwnersToReceive checks that each of the nodes receives progress exactly once for the
+// partitions that it stores, and for no others.
 func (r *newsroom) expectOnlyOwnersToHear(nodes ...p2p.NodeID) {
 	r.t.Helper()
 	done, heard := r.announce()

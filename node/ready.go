@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// settleTime bounds how long a node that knows the ring waits to catch up before it
-	// announces itself as ready. Until it has caught up, other owners answer for it.
+	// settleTime is the longest that a node with a ring waits to catch up before it announces
+	// itself as ready. Until it has caught up, other owners serve its partitions.
 	settleTime = 10 * time.Second
-	// readyPoll is the interval at which a starting node checks what it waits for.
+	// readyPoll is the interval at which a starting node checks its readiness conditions.
 	readyPoll = 20 * time.Millisecond
 )
 
-// announceReady calls OnReady once the node has caught up, or after settleTime, and search and
+// announceReady calls OnReady once the node has caught up (or settleTime has passed) and search and
 // trends work.
 func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 	select {
@@ -36,9 +36,9 @@ func (n *Node) announceReady(ctx context.Context, ready config.Ready) {
 	}
 }
 
-// onceActive is onceServing for a part that looks for partitions to index when it starts, and then
-// once per logtail.Beat. Started just before the node has caught up, it would keep the node from
-// being ready for a whole beat.
+// onceActive is like onceServing, for a component that looks for partitions to index at its start
+// and then once per logtail.Beat. If it started just before the node caught up, it would delay
+// readiness by a whole beat.
 func (n *Node) onceActive(run func(context.Context)) func() error {
 	return n.onceServing(func(ctx context.Context) {
 		n.awaitActive(ctx, logtail.Beat)

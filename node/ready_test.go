@@ -16,7 +16,7 @@ import (
 	"grapevine/store/memdb"
 )
 
-// slowIndex is a search index that takes a while to be created, as a large one does.
+// slowIndex is a search index that takes a while to build, like a large one.
 type slowIndex struct {
 	text.Memory
 	takes time.Duration
@@ -27,12 +27,12 @@ func (x *slowIndex) Empty() error {
 	return x.Memory.Empty()
 }
 
-// indexIn makes the nodes that start from now on take this long to build their search index.
+// setIndexDelay makes nodes that start from now on take this long to build their search index.
 func (s *simulation) indexIn(d time.Duration) {
 	s.configure = func(_ *config.Config, deps *node.Deps) { deps.Index = &slowIndex{takes: d} }
 }
 
-// untilReady returns as soon as a node reports ready, with the time that took.
+// untilReady waits until a node reports ready, and returns how long that took.
 func (s *simulation) untilReady(i int) time.Duration {
 	s.t.Helper()
 	began := time.Now()
@@ -45,7 +45,7 @@ func (s *simulation) untilReady(i int) time.Duration {
 	return time.Since(began)
 }
 
-// answersInFull checks the routes that ask all partitions, and one that needs a job broker.
+// answersInFull checks the routes that query all partitions, and one that needs a job broker.
 func (s *simulation) answersInFull(i int, name string) {
 	s.t.Helper()
 	for _, path := range []string{"/v1/search?q=tea", "/v1/search?q=tea&type=users", "/v1/trends/tags", "/v1/timelines/public", "/v1/users"} {

@@ -19,23 +19,23 @@ import (
 
 const (
 	recordFile = "node.json"
-	// lockFile is locked for as long as the node runs, however it ends.
+	// lockFile is locked while the node runs. The lock is released however the process ends.
 	lockFile = "node.lock"
 )
 
-// Record is what a node writes into its data directory for the commands that are given that
-// directory. It contains no secret.
+// Record is the information that a node writes to its data directory, for commands that are given
+// that directory. It contains no secret.
 type Record struct {
-	URL        string           `json:"url"`                   // of the API, from the node's machine
+	URL        string           `json:"url"`                   // of the API, as reached from the node's machine
 	Admin      string           `json:"admin,omitempty"`       // the same for --admin
 	SecretFile string           `json:"secret_file,omitempty"` // the absolute path of --secret-file
 	Settings   []config.Setting `json:"settings"`
-	// Running is false if the record is that of an earlier run.
+	// Running is false if the record is from an earlier run.
 	Running bool `json:"-"`
 }
 
-// ReadRecord returns the record of the node whose data is in dir. The error is fs.ErrNotExist if
-// no node has run there, or only an earlier release.
+// ReadRecord returns the record of the node whose data is in dir. The error is fs.ErrNotExist if no
+// node has run there, or only one of an earlier release.
 func ReadRecord(dir string) (Record, error) {
 	lock, err := os.Open(filepath.Join(dir, lockFile))
 	if err != nil {
@@ -58,8 +58,8 @@ func ReadRecord(dir string) (Record, error) {
 	return r, nil
 }
 
-// keepRecord writes the record and marks it as that of a running node. The node also runs without
-// one, as it must on a full disk.
+// keepRecord writes the record and locks it to show that the node is running. Failure is not fatal,
+// since the node must also start on a full disk.
 func (m *Machine) keepRecord() {
 	joined := m.store.Ring() != nil
 	err := m.saveRecord()
@@ -67,7 +67,7 @@ func (m *Machine) keepRecord() {
 		err = m.lockRecord()
 	}
 	if err != nil {
-		_ = os.Remove(filepath.Join(m.cfg.Data, recordFile)) // it would say that the node has stopped
+		_ = os.Remove(filepath.Join(m.cfg.Data, recordFile)) // an unlocked record would mean that the node has stopped
 		m.log.Warn("could not record the node's address and settings; commands need --node and --secret-file until it is restarted", "error", err)
 		return
 	}
@@ -87,7 +87,7 @@ func (m *Machine) lockRecord() error {
 		return err
 	}
 	m.parts.add("the lock of the record", lock.Close)
-	// The engine's lock keeps other nodes out, so this waits at most for a moment of ReadRecord.
+	// The engine's lock keeps other nodes out, so this can only wait briefly for a ReadRecord call.
 	return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX)
 }
 
@@ -117,7 +117,7 @@ func (m *Machine) saveRecord() (err error) {
 	return os.Rename(f.Name(), path)
 }
 
-// settings returns the node's settings, with the cluster's values where these overrule them.
+// settings returns the node's settings, with the cluster's values where these take precedence.
 func (m *Machine) settings() []config.Setting {
 	all, ring := m.cfg.Settings(), m.store.Ring()
 	if ring == nil {
@@ -132,8 +132,8 @@ func (m *Machine) settings() []config.Setting {
 	return all
 }
 
-// localURL returns the URL of a listener for programs on this machine, from which the advertised
-// address may not be reachable. With TLS it is that address, which the certificate has to name.
+// localURL returns a listener's URL for programs on this machine, which may be unable to reach the
+// advertised address. With TLS it uses the advertised address, which the certificate has to name.
 func (m *Machine) localURL(l net.Listener, advertised string) string {
 	if m.cfg.TLSCert != "" {
 		return m.scheme + advertised

@@ -83,13 +83,13 @@ func TestASecondFactorIsNeededAndGoodOnce(t *testing.T) {
 		w.refused(401, "is required")(logIn(2, ""))
 		w.refused(409, "taken")(w.as(visitor, 2).SignUp(ctx, signUp))
 		w.refused(401, "wrong")(logIn(2, code(2*time.Minute)))
-		w.refused(401, "already used")(logIn(2, code(0))) // it turned the second factor on
+		w.refused(401, "already used")(logIn(2, code(0))) // this code enabled the second factor
 		time.Sleep(2 * time.Minute)
 		for _, once := range []string{code(-30 * time.Second), strings.ToUpper(recovery[0])} {
 			w.done(logIn(0, once[:3]+" "+once[3:]))
 			w.refused(401, "already used")(logIn(1, once))
 		}
-		w.refused(401, "already used")(logIn(2, code(0))) // a newer one was
+		w.refused(401, "already used")(logIn(2, code(0))) // a newer code was used
 		w.rest()
 		w.same("9", sure(w.as("eve", 2).Security(ctx)).RecoveryCodes)
 		w.done(w.as("eve", 2).DisableTwoFactor(ctx, townPassword))
@@ -108,7 +108,7 @@ func TestGuessesOfACodeAreCountedOverAllNodes(t *testing.T) {
 		ctx := w.t.Context()
 		secret := sure(w.as("ada", 0).EnrolTwoFactor(ctx, townPassword)).Secret
 		w.done(w.as("ada", 1).EnableTwoFactor(ctx, sure(totp.GenerateCode(secret, time.Now()))))
-		// rush logs in 50 times at once through all nodes, and counts the replies by status.
+		// rush logs in 50 times concurrently through all nodes, and counts the replies by status.
 		rush := func(password, code string) string {
 			var mu sync.Mutex
 			var wg sync.WaitGroup
@@ -124,7 +124,7 @@ func TestGuessesOfACodeAreCountedOverAllNodes(t *testing.T) {
 			wg.Wait()
 			return fmt.Sprint(statuses)
 		}
-		w.same("map[401:10 429:40]", rush("a wrong password", "12345")) // none counts as a code
+		w.same("map[401:10 429:40]", rush("a wrong password", "12345")) // none of these counts as a code guess
 		time.Sleep(30 * time.Second)
 		w.same("map[401:5 429:45]", rush(townPassword, "12345"))
 		time.Sleep(30 * time.Second)

@@ -12,7 +12,8 @@ import (
 	"grapevine/services/social"
 )
 
-// homeOf returns the posts of somebody's home as a node encodes them for a request without a session.
+// homeOf returns the posts of a user's home timeline, as a node encodes them for a request without
+// a session.
 func (w *town) homeOf(name string, node int, query string) string {
 	w.t.Helper()
 	var home struct{ Items json.RawMessage }
@@ -95,7 +96,7 @@ func TestAHomeThatIsReadAgainTakesAtMostOneRequestToEachPeer(t *testing.T) {
 		}
 		w.rest()
 		for node, n := range w.nodes {
-			for range 5 { // what a hedge has read is not kept
+			for range 5 { // rows from hedged reads are not cached
 				w.homeOf("ada", node, "")
 			}
 			time.Sleep(6 * time.Second)

@@ -23,8 +23,9 @@ import (
 	"grapevine/services/social"
 )
 
-// TestAReplicaHasWhatTheClusterHas, although nodes fail while it follows, and it starts again. What
-// the cluster says of what people do is what the replica answers in SQL.
+// TestSQLReplicaMatchesCluster holds although nodes fail while the replica follows the feed, and
+// the replica restarts. SQL queries on the replica must give the same results as the cluster's
+// insights.
 func TestAReplicaHasWhatTheClusterHas(t *testing.T) {
 	t.Parallel()
 	rough := lan
@@ -81,7 +82,7 @@ func TestAReplicaHasWhatTheClusterHas(t *testing.T) {
 	})
 }
 
-// formerYears returns the data of another system, of the last 400 days.
+// historicalData returns 400 days of data from another system.
 func formerYears() string {
 	var b strings.Builder
 	texts := []string{"this is what we have of it all and #grape", "das ist nicht der wein und die #Wein #grape", "12345"}
@@ -99,7 +100,8 @@ func formerYears() string {
 	return b.String()
 }
 
-// mingle has an account do things at random, on the nodes that do not crash. Some are refused.
+// randomActivity makes an account perform random actions, on the nodes that do not crash. Some are
+// rejected.
 func (s *simulation) mingle(who *account, people []*account, random *rand.Rand) {
 	var list struct{ ID string }
 	s.expect(http.StatusCreated, 0, who, "POST", "/v1/lists", map[string]string{"title": "friends"}, &list)
@@ -116,7 +118,7 @@ func (s *simulation) mingle(who *account, people []*account, random *rand.Rand) 
 	}
 }
 
-// replicate has a replica follow a node for some time or, if that is 0, until it has everything.
+// replicate makes a replica follow a node for the duration d or, if d is 0, until it has caught up.
 func (s *simulation) replicate(file string, node int, d time.Duration) {
 	s.t.Helper()
 	m, err := sqlreplica.Open(context.Background(), "sqlite:"+file, true)
@@ -138,7 +140,7 @@ func (s *simulation) replicate(file string, node int, d time.Duration) {
 	}
 }
 
-// replicaDB asks the questions of a test.
+// replicaDB runs a test's queries on a replica.
 type replicaDB struct {
 	*sql.DB
 	t *testing.T
@@ -153,7 +155,7 @@ func openReplica(t *testing.T, file string) replicaDB {
 	return replicaDB{db, t}
 }
 
-// answers returns rows with their columns joined.
+// queryRows returns the result rows, each with its columns joined.
 func (r replicaDB) answers(question string, args ...any) (lines []string) {
 	r.t.Helper()
 	rows, err := r.QueryContext(context.Background(), question, args...)
@@ -188,7 +190,7 @@ func (r replicaDB) answers(question string, args ...any) (lines []string) {
 	return lines
 }
 
-// equals checks that two replicas have the same rows, and some in each table that people fill.
+// equals checks that two replicas have the same rows, and that each table of user data has some.
 func (r replicaDB) equals(o replicaDB) {
 	r.t.Helper()
 	for _, table := range tables.All() {
@@ -228,11 +230,12 @@ func (r replicaDB) hasPosts(s *simulation, who *account) {
 	}
 }
 
-// acts has who was active when.
+// activitySQL selects who was active when.
 const acts = `(SELECT author_id AS who, created_at AS at FROM posts UNION ALL SELECT user_id, created_at FROM reposts
 	UNION ALL SELECT follower_id, created_at FROM follows UNION ALL SELECT user_id, created_at FROM likes)`
 
-// says checks that the replica answers each question as the cluster does.
+// matchesInsights checks that SQL queries on the replica give the same results as the cluster's
+// insights.
 func (r replicaDB) says(f client.Insights) {
 	r.t.Helper()
 	same := func(what string, want any, question string, args ...any) {

@@ -19,9 +19,9 @@ import (
 	"grapevine/services/social"
 )
 
-// TestARestoredClusterAnswersLikeTheOneThatWasBackedUp has people do things at random, and
-// compares every answer to them before a backup with that of a new, sharded cluster that has
-// the backup. Nobody is told again of what they knew.
+// TestRestoredClusterRepliesLikeOriginal makes users act at random, and compares every reply to
+// them before a backup with the reply of a new, sharded cluster restored from it. No notification
+// is sent twice.
 func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
@@ -37,7 +37,7 @@ func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
 				w := newWorld(s, "")
 				w.live()
 				w.mill(rand.New(rand.NewPCG(seed, 0)), 300)
-				time.Sleep(time.Minute) // until everything has its consequences
+				time.Sleep(time.Minute) // until fan-out is complete
 				before := w.answers()
 				if len(before) < 2000 {
 					s.t.Fatalf("only %d answers are compared", len(before))
@@ -64,7 +64,7 @@ func TestARestoredClusterAnswersLikeTheOneThatWasBackedUp(t *testing.T) {
 	}
 }
 
-// direct passes the requests of a client to a node without a network.
+// direct passes a client's requests to a node without a network.
 type direct struct{ to http.Handler }
 
 func (d direct) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -79,7 +79,7 @@ func (s *simulation) operator() *client.Client {
 	return client.New("http://node-a", client.WithHTTPClient(&http.Client{Transport: direct{s.nodes[0].Handler()}}), client.WithToken(config.Secret{1}.OperatorToken()))
 }
 
-// randomActs are done by anybody, or by the author of the post that is meant.
+// randomActions are performed by any user, or by the author of the target post.
 var randomActs = []struct {
 	method, path, body string
 	own                bool
@@ -112,7 +112,7 @@ var randomActs = []struct {
 	{"PATCH", "/v1/users/me", `{"bio":"{text}"}`, false},
 }
 
-// mill has people do things at random. Some are refused.
+// runRandomActions makes users perform random actions. Some are rejected.
 func (w *world) mill(random *rand.Rand, acts int) {
 	w.t.Helper()
 	words := []string{"@ada", "@eve", "@friend", "@follower", "@mentioned", "#grape", "#hush", "#late", "a common thing", "and more"}
@@ -145,11 +145,12 @@ func (w *world) mill(random *rand.Rand, acts int) {
 	}
 }
 
-// ofTheMoment matches what depends on when it is asked: the time of an export, and the age of a job.
+// timeDependent matches values that depend on the time of the request: the time of an export, and
+// the age of a job.
 var ofTheMoment = regexp.MustCompile(`"exported_at":"[^"]*"|"oldest_seconds":\d+`)
 
-// answers returns the replies to some viewers of all operations that change nothing, without
-// those about the cluster.
+// answers returns the replies that some viewers get from all read-only operations, except those
+// about the cluster.
 func (w *world) answers() []heard {
 	w.t.Helper()
 	var all []heard
@@ -169,7 +170,7 @@ func (w *world) answers() []heard {
 		for i := range v.heard {
 			h := &v.heard[i]
 			h.question = fmt.Sprintf("%s %d: %s", viewer, i, h.question)
-			if strings.Contains(h.said, `"exported_at"`) || strings.Contains(h.said, `"oldest_seconds"`) { // far quicker than the expression
+			if strings.Contains(h.said, `"exported_at"`) || strings.Contains(h.said, `"oldest_seconds"`) { // much faster than the regular expression
 				h.said = ofTheMoment.ReplaceAllString(h.said, "")
 			}
 		}

@@ -122,8 +122,8 @@ func wantStatus(t *testing.T, what string, err error, status int) {
 	}
 }
 
-// TestAnAppIsServedByEveryNodeAndByThoseThatAreLeft has three users on three nodes, of
-// which one stops in between.
+// TestAppWorksOnEveryNodeAndAfterOneStops has three users on three nodes, one of which stops
+// partway through.
 func TestAnAppIsServedByEveryNodeAndByThoseThatAreLeft(t *testing.T) {
 	t.Parallel()
 	first := config.Default(t.TempDir())
@@ -142,7 +142,7 @@ func TestAnAppIsServedByEveryNodeAndByThoseThatAreLeft(t *testing.T) {
 		postsReachWhomTheyAreFor(t, nodes, ada, bob, eve)
 		aKeyPostsOnce(t, nodes, eve)
 		aSessionEndsEverywhere(t, nodes)
-	}) // the third node goes
+	}) // the third node stops
 	t.Run("two are left", func(t *testing.T) {
 		twoNodesCarryOn(t, a, b, ada, bob)
 		anAccountGoesWithAllItHad(t, a, b, ada, bob)

@@ -21,7 +21,7 @@ import (
 // backupEvery is the interval between the backups of a simulated cluster, which keeps three.
 const backupEvery = 10 * time.Minute
 
-// vault is a directory for the backups of simulated nodes.
+// backupDir is a directory for the backups of simulated nodes.
 type vault struct {
 	t   *testing.T
 	dir string
@@ -29,7 +29,7 @@ type vault struct {
 
 func newVault(t *testing.T) vault { return vault{t, t.TempDir()} }
 
-// of returns the vault as the depot of a node.
+// of returns the directory as a node's backup storage.
 func (v vault) of(int) archive.Depot {
 	d, err := depot.Open(archive.Location{Dir: v.dir}, "")
 	if err != nil {
@@ -38,15 +38,15 @@ func (v vault) of(int) archive.Depot {
 	return d
 }
 
-// backups returns by which nodes the backups in the vault were taken, the newest last. Each
-// must be whole.
+// backups returns the nodes that took the backups in the directory, newest last. Each backup must
+// be complete.
 func (v vault) backups() (by []string) {
 	v.t.Helper()
 	files, err := filepath.Glob(filepath.Join(v.dir, "grapevine-*.gvb"))
 	if err != nil {
 		v.t.Fatal(err)
 	}
-	for _, file := range files { // sorted, and so are the times in the names
+	for _, file := range files { // sorted by name, and therefore by time
 		f, err := os.Open(file)
 		if err != nil {
 			v.t.Fatal(err)
@@ -128,8 +128,8 @@ func TestAnotherNodeBacksUpWhileTheFirstIsDown(t *testing.T) {
 	})
 }
 
-// slowDepot takes time to write. Otherwise one node may finish a backup in the very instant in which
-// another looks whether one is due.
+// slowStorage takes time to write. Otherwise one node could finish a backup at the same instant at
+// which another checks whether one is due.
 type slowDepot struct{ archive.Depot }
 
 func (d slowDepot) Write(ctx context.Context, name string, write func(archive.File) error) error {
@@ -166,7 +166,7 @@ func TestEachNodeMayHaveADirectoryOfItsOwn(t *testing.T) {
 	})
 }
 
-// sick is a depot that takes nothing while it is broken.
+// failingStorage is backup storage that rejects writes while it is broken.
 type sick struct {
 	archive.Depot
 	broken *atomic.Bool
@@ -198,7 +198,7 @@ func TestANodeThatCannotWriteLeavesTheBackupToAnother(t *testing.T) {
 	})
 }
 
-// complaints returns which nodes complain of the backups.
+// complaints returns the nodes that report backup problems.
 func (s *simulation) complaints() (by []string) {
 	s.t.Helper()
 	for i, n := range s.nodes {

@@ -55,7 +55,7 @@ func (n *Node) scanPartition(ctx context.Context, p store.Partition, visit func(
 	return n.store.Export(ctx, p, true, func(*causal.Vector) error { return nil }, visit)
 }
 
-// searched implements search.Nodes.
+// searchNodes implements search.Nodes.
 type searched Node
 
 // Partitions implements search.Nodes.

@@ -36,7 +36,7 @@ func (s *simulation) finds(i int, who *account, q string, texts ...string) {
 	s.eventually(fmt.Sprintf("node %d finds %q", i, q), func() error {
 		var page found
 		if code := s.do(i, who, "GET", "/v1/search?sort=newest&q="+url.QueryEscape(q), nil, &page); code != http.StatusOK {
-			return fmt.Errorf("status %d", code) // nobody has indexed yet
+			return fmt.Errorf("status %d", code) // no node has an index yet
 		}
 		got := []string{}
 		for _, item := range page.Items {
@@ -85,7 +85,7 @@ func TestWhatIsPostedOnOneNodeIsFoundOnAllAndByThoseThatAreLeft(t *testing.T) {
 		for _, i := range []int{0, 2} {
 			s.finds(i, nil, "grape", "a grape for those that are left", "a grape a day")
 		}
-		s.start(1) // with an empty index, which it makes from its rows
+		s.start(1) // with an empty index, which it rebuilds from its rows
 		s.converge()
 		s.finds(1, nil, "grape", "a grape for those that are left", "a grape a day")
 		s.expect(http.StatusNoContent, 0, bob, "DELETE", "/v1/users/@bob", nil, nil)
@@ -95,7 +95,7 @@ func TestWhatIsPostedOnOneNodeIsFoundOnAllAndByThoseThatAreLeft(t *testing.T) {
 	})
 }
 
-// finders searches for users and tags.
+// searchUsersAndTags searches for users and tags.
 func (s *simulation) finders(ada *account) {
 	s.t.Helper()
 	for i := range 3 {

@@ -23,8 +23,8 @@ import (
 	"grapevine/store/replica"
 )
 
-// ward is a cluster of five nodes, of which the last becomes slow, with clients of the
-// other four.
+// slowCluster is a cluster of five nodes, the last of which becomes slow, with clients on the other
+// four.
 type ward struct {
 	tb     testing.TB
 	net    *simnet.Network
@@ -37,7 +37,7 @@ type ward struct {
 
 const patient = 4 // the slow node
 
-// sickness is a fault of the last node. It lasts until the returned function is called.
+// nodeFault is a fault of the last node. It lasts until the returned function is called.
 type sickness struct {
 	name  string
 	begin func(*ward) (end func())
@@ -84,8 +84,8 @@ func (w *ward) link(c simnet.Conditions) {
 	}
 }
 
-// byPlace is a router that ignores health: it prefers this node, then the reachable ones
-// in the ring's order.
+// staticRouter is a router that ignores health: it prefers this node, then the reachable ones in
+// ring order.
 type byPlace struct {
 	self  p2p.NodeID
 	alive func(p2p.NodeID) bool
@@ -117,7 +117,7 @@ func (byPlace) Heard(p2p.NodeID) bool                              { return true
 func (byPlace) WritesHere() bool                                   { return true }
 func (byPlace) Again() bool                                        { return true }
 
-// openWard starts a ward with accounts that have posted. It must be closed.
+// openSlowCluster starts a slowCluster with accounts that have posted. It must be closed.
 func openWard(tb testing.TB, byHealth bool) *ward {
 	w := &ward{tb: tb, net: simnet.New(quick)}
 	for i := range patient + 1 {
@@ -171,7 +171,7 @@ func (w *ward) close() {
 	w.net.Close()
 }
 
-// do sends a request to a node and decodes a good reply into out.
+// do sends a request to a node and decodes a successful reply into out.
 func (w *ward) do(i int, who *account, method, path string, body, out any) (status int) {
 	var b bytes.Buffer
 	if body != nil {
@@ -204,7 +204,7 @@ func (w *ward) post(i int, who *account, text string) string {
 	return post.ID
 }
 
-// took has the durations of one kind of requests.
+// latencies holds the durations of one kind of request.
 type took struct {
 	mu     sync.Mutex
 	times  []time.Duration
@@ -225,7 +225,7 @@ func (t *took) percentile(p float64) time.Duration {
 	return t.times[min(int(float64(len(t.times))*p/100), len(t.times)-1)]
 }
 
-// experience has the durations that clients see.
+// clientLatencies holds the durations that clients see.
 type experience struct{ reads, lists, writes *took }
 
 // load makes clients of the healthy nodes read and write at a steady rate, however long
@@ -258,7 +258,7 @@ func (w *ward) load(during time.Duration) experience {
 
 const loadPause = 2 * time.Millisecond
 
-// suffer measures the effect of the slow node on clients of the healthy ones.
+// measureFault measures the effect of the slow node on clients of the healthy ones.
 func suffer(tb testing.TB, s sickness, byHealth bool, during time.Duration) experience {
 	w := openWard(tb, byHealth)
 	defer w.close()
@@ -300,9 +300,8 @@ func (t *took) String() string {
 		t.percentile(50), t.percentile(99), t.percentile(99.9), t.percentile(100), t.failed, len(t.times))
 }
 
-// BenchmarkSick compares, for each fault of one node of five, what clients of the other
-// four see with and without routing by health. The unit x is the ratio of the 99th
-// percentiles.
+// BenchmarkSlowNode compares, for each fault of one node of five, what clients of the other four
+// see with and without routing by health. The unit x is the ratio of the 99th percentiles.
 func BenchmarkSick(b *testing.B) {
 	for _, s := range sicknesses {
 		b.Run(s.name, func(b *testing.B) {

@@ -45,7 +45,7 @@ type simulated struct {
 	*node.Node
 	id p2p.NodeID
 	db *memdb.DB
-	// blocks outlive a crash as db does.
+	// blocks survives a crash, like db.
 	blocks *blockstore.Memory
 	up     bool
 	ahead  atomic.Int64 // of its clock, in nanoseconds
@@ -57,7 +57,7 @@ type releases struct {
 	older *sync.Map
 }
 
-type members = p2p.Members // the interface has a method of its own name
+type members = p2p.Members // the interface has a method with the same name
 
 func (r releases) Members() []p2p.Member {
 	all := r.members.Members()
@@ -73,12 +73,12 @@ type layout struct {
 	bare          bool // node 0 owns nothing
 }
 
-// Tests of features use these layouts. Up to three nodes with three copies all have everything,
-// which suits only tests in which both sides of a split go on working.
+// Feature tests use these layouts. With three copies, up to three nodes each store everything,
+// which only suits tests in which both sides of a split keep working.
 var (
 	// sharded has a node 0 that owns nothing, and four that each lack some of the data.
 	sharded = layout{nodes: 5, copies: 3, bare: true}
-	// scattered is cheaper, for tests that only ask node 0: two others share the only copy.
+	// scattered is cheaper, for tests that only query node 0: two other nodes share the only copy.
 	scattered = layout{nodes: 3, copies: 1, bare: true}
 )
 
@@ -95,7 +95,7 @@ func simulateBackedUp(t *testing.T, n int, options simnet.Options, depot func(no
 	synctest.Test(t, func(t *testing.T) { layout{nodes: n, copies: 3}.open(t, options, depot).run(test) })
 }
 
-// open returns a cluster that has yet to run. The depot may be nil.
+// open returns a cluster that has not been started. backupStorage may be nil.
 func (l layout) open(t *testing.T, options simnet.Options, depot func(node int) archive.Depot) *simulation {
 	return &simulation{t: t, layout: l, net: simnet.New(options), hooks: newInboxOfHooks(), depot: depot}
 }
@@ -299,7 +299,7 @@ func (s *simulation) homeShows(i int, who *account, texts ...string) {
 
 func (s *simulation) post(i int, who *account, text string) string {
 	s.t.Helper()
-	time.Sleep(5 * time.Millisecond) // ids, and hence timelines, are in order to the millisecond
+	time.Sleep(5 * time.Millisecond) // ids, and hence timelines, are ordered only to the millisecond
 	var post struct {
 		ID string `json:"id"`
 	}
@@ -368,7 +368,7 @@ func TestADeadLeadersFanOutIsTakenOver(t *testing.T) {
 		s.homeShows(2, bob, "before")
 		want := []string{"before"}
 		for victim := range 3 {
-			// The node dies with its consequences unwritten: it is cut off first.
+			// The node is cut off first, so that it crashes before its fan-out is written.
 			others := slices.DeleteFunc([]int{0, 1, 2}, func(i int) bool { return i == victim })
 			text := fmt.Sprint("while node ", victim, " dies")
 			s.post(others[0], ada, text)
@@ -416,8 +416,8 @@ func TestNoDeliveryIsLostWhileALeaderComesAndGoes(t *testing.T) {
 	}
 }
 
-// comeAndGo posts on two nodes while the third is down and while it comes back: it is
-// then alive and leads partitions before it has caught up.
+// postDuringRestart posts on two nodes while the third is down and while it restarts. It is then
+// alive and leads partitions before it has caught up.
 func comeAndGo(s *simulation) {
 	ada, bob := s.signUp(0, "ada"), s.signUp(1, "bob")
 	s.expect(http.StatusNoContent, 1, bob, "PUT", "/v1/users/@bob/following/"+ada.ID, nil, nil)
@@ -491,7 +491,7 @@ func TestBothSidesOfACutGoOnAndAgreeAfterwards(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		s.post(0, ada, "from the left")
 		s.post(1, bob, "from the right")
-		ada.seen = "" // a session does not reach across the cut; another device of hers does not ask it to
+		ada.seen = "" // her session cannot be served across the split, so act as another device
 		s.expect(http.StatusNoContent, 2, ada, "DELETE", "/v1/posts/"+doomed, nil, nil)
 		ada.seen = ""
 		s.expect(http.StatusOK, 0, ada, "PATCH", "/v1/posts/"+doomed, map[string]string{"text": "edited"}, nil)

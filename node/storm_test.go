@@ -22,10 +22,9 @@ var (
 	stormSeeds = flag.Uint64("storm.seeds", 12, "how many storms there are")
 )
 
-// TestWhatFollowsFromActsInBadWeatherIsWhatFollowsFromTheirEnd makes five accounts act at
-// random while links break and nodes crash, on three nodes, which own everything, or on
-// five. After recovery, every node must show exactly the consequences of the actions that
-// still stand.
+// TestDerivedStateIsCorrectAfterRandomFaults makes five accounts act at random while links break
+// and nodes crash, on three nodes, which own everything, or on five. After recovery, every node
+// must show exactly the consequences of the actions that were not undone.
 func TestWhatFollowsFromActsInBadWeatherIsWhatFollowsFromTheirEnd(t *testing.T) {
 	t.Parallel()
 	for seed := *stormSeed; seed < *stormSeed+uint64(seeds(int(*stormSeeds))); seed++ {
@@ -57,7 +56,7 @@ func TestWhatFollowsFromActsInBadWeatherIsWhatFollowsFromTheirEnd(t *testing.T) 
 	}
 }
 
-// storm is a simulation with random faults. An author with three followers is high-follower.
+// chaos is a simulation with random faults. An author with three followers is high-follower.
 type storm struct {
 	*simulation
 	random   *rand.Rand
@@ -81,9 +80,9 @@ func (s *storm) join(on int, name string) *account {
 	return a
 }
 
-// act makes a random account do something on a running node. The request may be refused,
-// for example because of a block, and may fail. Each has a new session, since earlier
-// writes may be beyond a cut.
+// act makes a random account do something on a running node. The request may be rejected, for
+// example because of a block, and may fail. Each request has a new session, since earlier writes
+// may be on the other side of a split.
 func (s *storm) act() {
 	up := []int{}
 	for i, n := range s.nodes {
@@ -115,7 +114,7 @@ func (s *storm) anybody() *account { return s.accounts[s.random.IntN(len(s.accou
 func (s *storm) session(who *account) *account { return &account{ID: who.ID, Session: who.Session} }
 
 func (s *storm) write(on int, who *account) {
-	time.Sleep(2 * time.Millisecond) // ids are in order to the millisecond
+	time.Sleep(2 * time.Millisecond) // ids are ordered only to the millisecond
 	var p struct{ ID string }
 	if s.do(on, who, "POST", "/v1/posts", map[string]string{"text": "x"}, &p) == http.StatusCreated {
 		s.posts = append(s.posts, p.ID)
@@ -143,7 +142,7 @@ func (s *storm) try(on int, who *account, method, path string, body any) {
 	s.note("node %d: %s %s %s: %d", on, who.ID, method, path, s.do(on, who, method, path, body, nil))
 }
 
-// weather injects a fault, or ends one.
+// changeFaults injects a fault, or ends one.
 func (s *storm) weather() {
 	lone := s.random.IntN(len(s.nodes))
 	switch s.random.IntN(4) {
@@ -174,7 +173,7 @@ func (s *storm) cutOff(lone int) {
 	s.note("node %d is cut off", lone)
 }
 
-// clearUp ends all faults, and waits until all consequences are written.
+// healAll ends all faults, and waits until fan-out is complete.
 func (s *storm) clearUp() {
 	s.restart()
 	s.net.Heal()
@@ -202,8 +201,8 @@ func (s *storm) tell() {
 	}
 }
 
-// follows returns an error if a node shows anything but the consequences of the actions
-// that stand.
+// checkDerived returns an error unless a node shows exactly the consequences of the actions that
+// were not undone.
 func (s *storm) follows(on int) error {
 	if err := s.paired(on); err != nil {
 		return err
@@ -219,7 +218,8 @@ func (s *storm) follows(on int) error {
 	return nil
 }
 
-// paired checks that each row has its reverse index row, and each reverse index row its original.
+// checkReverseIndexes checks that each row has its reverse index row, and each reverse index row
+// its original.
 func (s *storm) paired(on int) error {
 	var keys []store.Key // each row followed by its reverse index row
 	for _, who := range s.accounts {
@@ -262,12 +262,13 @@ func (s *storm) home(on int, who *account) error {
 	return nil
 }
 
-// told checks that the notifications of an account match its follows, likes and reposts.
+// checkNotifications checks that the notifications of an account match its follows, likes and
+// reposts.
 func (s *storm) told(on int, who *account) error {
 	want := map[string]int{"follow": len(s.ids(on, who, "/v1/users/"+who.ID+"/followers"))}
 	for _, post := range s.ids(on, who, "/v1/users/"+who.ID+"/posts") {
 		if !slices.Contains(s.posts, post) {
-			continue // a repost, of which the original's author is notified
+			continue // a repost; the original's author is notified instead
 		}
 		for kind, list := range map[string]string{"like": "/likes", "repost": "/reposts"} {
 			others := slices.DeleteFunc(s.ids(on, who, "/v1/posts/"+post+list), func(id string) bool { return id == who.ID })

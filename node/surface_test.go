@@ -47,7 +47,7 @@ type attempt struct {
 	broken string // the parameter or member
 }
 
-// shuts are the operations that stop the node or its service, and are left out.
+// shutdownOperations stop the node or its service, and are skipped.
 var shuts = []string{"leave", "forget"}
 
 func TestNoRequestThatTheDocumentAllowsOrForbidsBreaksTheNode(t *testing.T) {
@@ -86,7 +86,7 @@ func (f *surface) accounts() {
 	f.post = f.simulation.post(0, f.ada, "a #grape")
 }
 
-// relax takes back the rules that requests have given the community.
+// resetRules reverts the community rules that earlier requests have set.
 func (f *surface) relax() {
 	var op account
 	op.Session.Token = config.Secret{1}.OperatorToken()
@@ -165,7 +165,7 @@ func (f *surface) breakMany(op *apiOperation) {
 	}
 }
 
-// dot is a picture of one pixel.
+// onePixelGIF is an image of one pixel.
 const dot = "GIF89a\x01\x00\x01\x00\x80\x00\x00\x00\x00\x00\xff\xff\xff,\x00\x00\x00\x00\x01\x00\x01\x00\x00\x02\x02D\x01\x00;"
 
 // valid returns a valid request for an operation.
@@ -250,7 +250,7 @@ func (f *surface) members(schema *apiSchema, broken, value string) []member {
 		if name == broken {
 			m.value = value
 		}
-		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && name != "to" { // to is valid with one visibility only
+		if name == broken || slices.Contains(schema.Required, name) || name == "text" || f.random.IntN(3) == 0 && name != "to" { // "to" is only valid with one visibility
 			all = append(all, m)
 		}
 	}
@@ -271,7 +271,7 @@ func (f *surface) value(name string, s *apiSchema) string {
 	kind := fmt.Sprint(s.Type)
 	switch {
 	case name == "media":
-		return "[]" // an upload is good for one post
+		return "[]" // an upload can only be attached to one post
 	case name == "options":
 		return `["red","white"]`
 	case name == "ends_at", name == "expires_at":
@@ -343,7 +343,7 @@ func (f *surface) heal() {
 	}
 }
 
-// judge checks that a reply is documented and well-formed.
+// checkReply checks that a reply is documented and well-formed.
 func (f *surface) judge(a *attempt, w *httptest.ResponseRecorder) {
 	f.t.Helper()
 	if w.Code == http.StatusMovedPermanently || w.Code == http.StatusTemporaryRedirect || w.Code == http.StatusPermanentRedirect {
@@ -373,9 +373,9 @@ func (f *surface) judge(a *attempt, w *httptest.ResponseRecorder) {
 	}
 }
 
-// taken reports whether the broken part must be the one that the problem names. It need
-// not be for a restore and an import, which read their file before they check the rest, nor where
-// one of several members is needed, which the document cannot say.
+// mustNameBrokenPart reports whether the problem must name the broken part. It need not for a
+// restore or an import, which read their file before they check the rest, nor where one of several
+// members is required, which the document cannot express.
 func (f *surface) taken(a *attempt, field string) bool {
 	if slices.Contains(map[string][]string{"ask-for-reset": {"username"}, "revoke-application-keys": {"id", "key"}, "report": {"post"}, "moderate": {"user", "reason"}}[a.op.ID], field) {
 		return false
@@ -396,7 +396,7 @@ func TestATextComesBackAsItWasGiven(t *testing.T) {
 				ID   string `json:"id"`
 				Text string `json:"text"`
 			}
-			time.Sleep(5 * time.Millisecond) // virtual: timelines are in order to the millisecond
+			time.Sleep(5 * time.Millisecond) // virtual time; timelines are ordered only to the millisecond
 			s.expect(http.StatusCreated, 0, ada, "POST", "/v1/posts", map[string]string{"text": text}, &posted)
 			s.expect(http.StatusOK, 0, nil, "GET", "/v1/posts/"+posted.ID, nil, &got)
 			var mine, thread page

@@ -10,7 +10,7 @@ import (
 	"grapevine/services/social"
 )
 
-// parts returns the parts of a post's text that lead somewhere, with where they lead.
+// linkedParts returns the parts of a post's text that are links, with their targets.
 func parts(p social.Post) []string {
 	var all []string
 	for _, e := range p.Entities {
@@ -19,8 +19,8 @@ func parts(p social.Post) []string {
 	return all
 }
 
-// TestATextLeadsWhereItsWriterMeant posts what people type, and reads on another node where
-// it leads.
+// TestEntitiesLinkToIntendedTargets posts text as people type it, and reads the link targets on
+// another node.
 func TestATextLeadsWhereItsWriterMeant(t *testing.T) {
 	t.Parallel()
 	sharded.simulate(t, lan, func(s *simulation) {

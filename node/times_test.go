@@ -11,8 +11,8 @@ var (
 	goodTime = regexp.MustCompile(`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$`)
 )
 
-// oddTimes returns the times in JSON that have other than three decimals, or another zone
-// than UTC: strict parsers refuse a mixture. What was asked may come back as it was.
+// oddTimes returns the timestamps in JSON that are not in UTC with exactly three decimals, since
+// strict parsers reject mixed formats. Timestamps echoed from the request are exempt.
 func oddTimes(said, asked string) string {
 	if plain, err := url.QueryUnescape(asked); err == nil {
 		asked += plain

@@ -16,10 +16,11 @@ import (
 	"grapevine/services/social"
 )
 
-// town is a simulated cluster with the moderator mia, and ada and bob, who use the Go client.
+// community is a simulated cluster with the users ada and bob and the moderator mia, who use the Go
+// client.
 type town struct {
 	*simulation
-	tokens map[string]string // by username, and of the operator
+	tokens map[string]string // by username, plus the operator's
 }
 
 const townPassword = "a long password"
@@ -47,7 +48,7 @@ func (n *simulated) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// as returns a client of somebody at a node. It has no session: it knows of no earlier write.
+// as returns a user's client for a node. It has no session, so it knows of no earlier writes.
 func (w *town) as(name string, node int) *client.Client {
 	return client.New("http://node", client.WithToken(w.tokens[name]), client.WithHTTPClient(&http.Client{Transport: w.nodes[node]}))
 }
@@ -59,7 +60,7 @@ func (w *town) join(names ...string) {
 	w.rest()
 }
 
-// rest lets enough virtual time pass for all consequences.
+// settle lets enough virtual time pass for fan-out to complete.
 func (w *town) rest() { time.Sleep(15 * time.Second) }
 
 // split cuts node 0 off, and returns the function that heals the network.
@@ -84,7 +85,7 @@ func errorOf(results ...any) error {
 	return err
 }
 
-// done fails the test unless the results are those of a call that succeeded.
+// succeeds fails the test if the results of a call contain an error.
 func (w *town) done(results ...any) {
 	w.t.Helper()
 	if err := errorOf(results...); err != nil {
@@ -92,7 +93,8 @@ func (w *town) done(results ...any) {
 	}
 }
 
-// refused returns the like of done for a call that must fail with a status, and say something.
+// refused returns a function like succeeds, for a call that must fail with the given status and
+// message.
 func (w *town) refused(status int, says string) func(results ...any) {
 	return func(results ...any) {
 		w.t.Helper()
@@ -102,7 +104,7 @@ func (w *town) refused(status int, says string) func(results ...any) {
 	}
 }
 
-// same compares values with what they should look like.
+// equal checks that the formatted values equal want.
 func (w *town) same(want string, got ...any) {
 	w.t.Helper()
 	if is := strings.TrimSpace(fmt.Sprintln(got...)); is != want {
@@ -110,7 +112,7 @@ func (w *town) same(want string, got ...any) {
 	}
 }
 
-// sure returns the result of a call that the test does not doubt.
+// mustValue returns the result of a call that is expected to succeed.
 func sure[T any](v T, err error) T {
 	if err != nil {
 		panic(err)

@@ -29,7 +29,7 @@ type span struct {
 // request returns the request id in a span.
 func (s span) request() string { return s.attribute("grapevine.request") }
 
-// attribute returns an attribute: a text, or # and a number.
+// attribute returns an attribute's value: a string, or # followed by a number.
 func (s span) attribute(key string) string {
 	for _, a := range s.Attributes {
 		if a.Key == key && a.Value.IntValue != "" {
@@ -82,7 +82,7 @@ func TestATraceFollowsARequestFromTheClientThroughTheNodes(t *testing.T) {
 	first.OTLPEndpoint = server.URL
 	a := machine(t, first)
 	second := config.Default(t.TempDir())
-	// It owns nothing, so that it has to ask.
+	// It owns nothing, so it has to query the other node.
 	second.SecretFile, second.Join, second.OTLPEndpoint, second.Weight = first.Data+"/secret", []string{a.Gossip}, server.URL, 0
 	b := machine(t, second)
 

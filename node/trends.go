@@ -11,7 +11,7 @@ import (
 	"grapevine/store"
 )
 
-// protoTrends asks a node for the hashtags of some partitions. The messages are those of
+// protoTrends requests a node's hashtag counts for some partitions. The messages are defined in
 // services/trends.
 const protoTrends = "node/trends"
 
@@ -34,7 +34,7 @@ func (n *Node) startTrends(metrics prometheus.Registerer) (*trends.Service, *tre
 	return trends.New(counted{(*searched)(n)}), counter
 }
 
-// counted implements trends.Nodes. Partitions are dealt out as for a search.
+// trendNodes implements trends.Nodes. Partitions are assigned to nodes as for a search.
 type counted struct{ *searched }
 
 // Ask implements trends.Nodes.

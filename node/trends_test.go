@@ -28,7 +28,7 @@ func (s *simulation) trending(i int, want ...string) {
 	s.eventually(fmt.Sprintf("node %d shows the trends", i), func() error {
 		var page trends
 		if code := s.do(i, nil, "GET", "/v1/trends/tags?limit=100", nil, &page); code != http.StatusOK {
-			return fmt.Errorf("status %d", code) // nobody has counted yet
+			return fmt.Errorf("status %d", code) // no node has counts yet
 		}
 		var got []string
 		for _, item := range page.Items {
@@ -66,7 +66,7 @@ func TestTagsTrendByTheirAuthorsOnAllNodesAndOnThoseThatAreLeft(t *testing.T) {
 			s.trending(i, "wine 2 2", "noise 6 1")
 		}
 		s.post(0, ada, "for those that are left #wine")
-		s.start(1) // with no counts, which it makes from its rows
+		s.start(1) // with no counts; it rebuilds them from its rows
 		s.converge()
 		s.trending(1, "wine 3 3", "noise 6 1")
 		s.expect(http.StatusNoContent, 0, eve, "DELETE", "/v1/users/@eve", nil, nil)
@@ -87,7 +87,7 @@ func TestAPartitionThatOthersAnswerForIsNeverCountedTwice(t *testing.T) {
 			s.post(i%4, a, "a #grape")
 		}
 		s.trending(0, "grape 8 8")
-		s.crash(3) // others than before answer for its partitions
+		s.crash(3) // other nodes now serve its partitions
 		for i := range 3 {
 			s.trending(i, "grape 8 8")
 		}

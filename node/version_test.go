@@ -7,7 +7,7 @@ import (
 	"grapevine/services/platform/schema"
 )
 
-// A family that needs a later version could be written nowhere.
+// A family that needs a later version could not be written on any node.
 func TestThisBuildSpeaksTheProtocolOfEveryFamily(t *testing.T) {
 	t.Parallel()
 	for f, kind := range schema.Kinds() {

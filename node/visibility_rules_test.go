@@ -8,20 +8,20 @@ import (
 	"grapevine/services/social"
 )
 
-// rule says what is asked of an operation. The replies are compared with the rules of
-// services/DESIGN.md. Every operation of the OpenAPI document needs one.
+// rule defines the requests to send to an operation. The replies are checked against the rules in
+// services/DESIGN.md. Every operation in the OpenAPI document needs one.
 type rule struct {
-	// id names what {id} stands for: posts, or those hidden from the viewer; the lists, jobs or
-	// webhooks of all people, or of others than the viewer; or one thing.
+	// id selects the values of {id}: all posts, or those hidden from the viewer; the lists, jobs or
+	// webhooks of all users, or of users other than the viewer; or a single item.
 	id string
-	// user names whom {user} stands for: everybody, others than the viewer, or one person.
+	// user selects the values of {user}: all users, all but the viewer, or a single user.
 	user    string
-	queries []string // follow the path; lists with the first two are also read page by page
+	queries []string // appended to the path; for the first two, lists are also read page by page
 	body    string
-	// figures marks sums over all accounts, which also differ between worlds in which the
-	// same happened. They name nothing that the viewer may not see.
+	// aggregates marks replies with totals over all accounts, which differ even between equivalent
+	// worlds. They name nothing that the viewer may not see.
 	figures bool
-	// ends marks an operation that ends the viewer's log-in. It is asked last.
+	// logsOut marks an operation that ends the viewer's login. It is requested last.
 	ends bool
 }
 
@@ -52,7 +52,7 @@ var rules = map[string]rule{
 	"list-timeline": {id: "lists", queries: filters[:3]}, "list-user-posts": {queries: filters[:3]},
 	"search": {queries: searches}, "list-trending-tags": {},
 
-	// What a stream and the public feed tell is compared by listens and followsPublicly.
+	// Streams and the public feed are compared by recordStream and recordPublicFeed.
 	"stream":  {queries: []string{"?channels=channel:"}},
 	"changes": {queries: []string{"?after=beginning&until=now"}}, "acknowledge-changes": {body: `{"cursor":"beginning"}`},
 
@@ -131,7 +131,7 @@ type request struct {
 	paged      bool // whether to read the list page by page, too
 }
 
-// requests returns what the rule of an operation asks for the viewer.
+// requests returns the requests that an operation's rule defines for the viewer.
 func (v *viewing) requests(op *apiOperation) []request {
 	r := rules[op.ID]
 	list := slices.ContainsFunc(op.Parameters, func(p *apiParameter) bool { return p.Name == "cursor" })
@@ -149,7 +149,7 @@ func (v *viewing) requests(op *apiOperation) []request {
 		ids = append(ids, "@ada", "@"+banned, v.who[banned].ID)
 	}
 	if r.id == "conversations" {
-		ids = v.conversations()[:1] // their ids have one time, and would be taken for one another
+		ids = v.conversations()[:1] // their ids have the same timestamp, and would be indistinguishable
 	}
 	for _, p := range []struct {
 		name   string
@@ -218,7 +218,7 @@ func (v *viewing) conversations() []string {
 	return ids
 }
 
-// things returns the ids of what a rule names, in the order in which it was made.
+// things returns the ids of the items that a rule selects, in order of creation.
 func (v *viewing) things(which string) []string {
 	kind, foreign := strings.CutPrefix(which, "others' ")
 	var ids []string

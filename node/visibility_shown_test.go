@@ -8,14 +8,14 @@ import (
 	"grapevine/services/social"
 )
 
-// shown is a list of posts, and what is in it of what the viewer may see at all.
+// postList is a list of posts, with the rule for which of the viewer's visible posts it contains.
 type shown struct {
 	path     string
 	contains func(v *viewing, n *note) bool
 	accounts bool // it needs a token
 }
 
-// shownLists are the lists of posts and their rules.
+// postLists are the lists of posts and their rules.
 var shownLists = []shown{
 	{path: "/v1/users/@ada/posts", contains: func(_ *viewing, n *note) bool { return n.by == "ada" }},
 	{path: "/v1/users/@eve/posts", contains: func(_ *viewing, n *note) bool { return n.by == "eve" }},
@@ -43,7 +43,8 @@ var shownLists = []shown{
 	}},
 }
 
-// calls reports whether a post is among somebody's mentions, if they may see it.
+// isInMentionsOf reports whether a post belongs in a user's mentions, provided that they may see
+// it.
 func (n *note) calls(who string) bool {
 	return n.named && slices.Contains(n.mentions, who) || strings.Contains(n.text, "@"+who)
 }
@@ -55,7 +56,7 @@ func (v *viewing) mutes(n *note) bool {
 	return slices.Contains(mutes[v.viewer], n.by) || n.repostOf != "" && v.mutes(v.note(n.repostOf))
 }
 
-// finds checks that the viewer finds the posts that he may see: each by itself, and in the
+// checkVisible checks that the viewer finds every post that they may see, both directly and in the
 // lists to which it belongs.
 func (v *viewing) finds() {
 	for _, n := range v.notes {

@@ -14,17 +14,17 @@ import (
 	"grapevine/p2p/simnet"
 )
 
-// viewers are those whose views are compared.
+// viewers are the users whose views are compared.
 var viewers = append([]string{visitor}, people...)
 
-// instant is a network without delays, so that things are made at the same times in all worlds.
+// instant is a network without delays, so that items are created at the same times in all worlds.
 var instant = simnet.Options{}
 
-// TestNobodyLearnsWhatTheyMayNotSee compares, for each viewer, two worlds that differ only
-// in what this viewer may not know: in one of them it never happened. Every operation must
-// reply the same in both. In the world where everything happened, everybody finds what he
-// may see, and nothing else. That world is sharded and the others have one node, so where the data
-// lies must make no difference either.
+// TestNobodyLearnsWhatTheyMayNotSee compares, for each viewer, two worlds that differ only in what
+// this viewer may not know: in one of them it never happened. Every operation must give the same
+// reply in both. In the world where everything happened, all viewers find what they may see, and
+// nothing else. That world is sharded and the others have one node, so the placement of data must
+// make no difference either.
 func TestNobodyLearnsWhatTheyMayNotSee(t *testing.T) {
 	t.Parallel()
 	skipRaced(t)
@@ -79,7 +79,7 @@ func TestEveryOperationHasARule(t *testing.T) {
 	}
 }
 
-// compare returns, by operation, what was heard in one of two worlds alone.
+// compare returns, by operation, the replies that occur in only one of two worlds.
 func compare(with, without []heard) map[string]string {
 	of := map[string]heard{}
 	for _, h := range without {
@@ -101,7 +101,7 @@ func compare(with, without []heard) map[string]string {
 	return wrong
 }
 
-// live makes everything happen.
+// populate performs all the actions of the scenario.
 func (w *world) live() {
 	w.public = w.publicFollower()
 	w.public.read(0, 0)
@@ -126,12 +126,12 @@ func channelsOf(viewer string) string {
 	return "public,tag:grape,tag:hush,home,notifications,channel:news" + types
 }
 
-// look has a viewer look at everything: at what came by stream, at the lists of posts, and
-// at the replies of all operations, first of those that change nothing.
+// observe records everything that a viewer can see: stream events, the lists of posts, and the
+// replies of all operations, read-only ones first.
 func (w *world) look(viewer string) *viewing {
 	w.t.Helper()
 	v := &viewing{world: w, viewer: viewer, wrong: map[string]string{}}
-	turn := begin.Add(3*time.Minute + time.Duration(slices.Index(viewers, viewer))*20*time.Second) // in every world
+	turn := begin.Add(3*time.Minute + time.Duration(slices.Index(viewers, viewer))*20*time.Second) // the same in every world
 	time.Sleep(time.Until(turn))
 	if l := w.streams[viewer]; l != nil {
 		v.listens(l)
@@ -146,7 +146,7 @@ func (w *world) look(viewer string) *viewing {
 	operations := w.operations()
 	slices.SortStableFunc(operations, func(a, b *apiOperation) int { return strings.Compare(a.turn(), b.turn()) })
 	for _, op := range operations {
-		if viewer == operator && op.changes() != "" { // he could stop the node
+		if viewer == operator && op.changes() != "" { // the operator could stop the node
 			continue
 		}
 		requests := v.requests(op)
@@ -166,7 +166,7 @@ func (w *world) look(viewer string) *viewing {
 	return v
 }
 
-// turn orders the operations: those that change nothing come first, and those that end a log-in last.
+// sortKey orders the operations: read-only ones first, and those that end a login last.
 func (op *apiOperation) turn() string { return fmt.Sprint(rules[op.ID].ends, op.changes()) }
 
 // changes returns "" for an operation that changes nothing.

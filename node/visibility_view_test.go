@@ -16,22 +16,22 @@ import (
 	"grapevine/services/social"
 )
 
-// heard is the reply to a request, in the form in which worlds are compared.
+// recordedReply is the reply to a request, normalized for comparison between worlds.
 type heard struct {
 	op, question string
 	said         string
 }
 
-// viewing is one viewer's look at a world.
+// viewing records what one viewer sees of a world.
 type viewing struct {
 	*world
 	viewer string
 	heard  []heard
-	wrong  map[string]string // what is plainly against the rules, by operation; nil not to check
+	wrong  map[string]string // obvious rule violations, by operation; nil disables the check
 }
 
-// ask sends a request as the viewer and returns the reply. It keeps the reply under the
-// question, which names the request in every world.
+// ask sends a request as the viewer and returns the reply. It records the reply under question,
+// which identifies the request in every world.
 func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.ResponseRecorder {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.t.Context(), 20*time.Second) // virtual
@@ -57,7 +57,7 @@ func (v *viewing) ask(op *apiOperation, question string, q request) *httptest.Re
 	}
 	header := w.Header().Clone()
 	header.Del("Content-Length")
-	header.Del("ETag") // it follows from the body
+	header.Del("ETag") // derived from the body
 	if op.method != "GET" {
 		header.Del("Grapevine-Session") // it names the write
 	}
@@ -73,8 +73,8 @@ func (v *viewing) report(op, format string, args ...any) {
 	v.wrong[op] = fmt.Sprintf(format, args...)
 }
 
-// check reports a reply that goes to somebody whom the operation does not serve, one that
-// names what the viewer may not see, and one with times that not everybody can read.
+// check reports a reply to a caller who may not use the operation, a reply that names something the
+// viewer may not see, and a reply with timestamps that strict parsers reject.
 func (v *viewing) check(op *apiOperation, asked string, w *httptest.ResponseRecorder) {
 	serves := func(who string) bool {
 		return slices.ContainsFunc(op.Security, func(need map[string][]string) bool { return need[who] != nil })
@@ -104,12 +104,12 @@ func (v *viewing) check(op *apiOperation, asked string, w *httptest.ResponseReco
 	}
 }
 
-// answers reports whether the viewer answered a post. That he did stays in his archive.
+// repliedTo reports whether the viewer replied to a post. That fact stays in their archive.
 func (v *viewing) answers(n *note) bool {
 	return slices.ContainsFunc(v.notes, func(o *note) bool { return o.by == v.viewer && o.replyTo == n.name })
 }
 
-// leaf asks for a list item by item, forwards to its end and one page back.
+// paginate reads a list one item at a time, forwards to its end and then one page back.
 func (v *viewing) leaf(op *apiOperation, path string) {
 	v.t.Helper()
 	join := "?"
@@ -141,17 +141,18 @@ var (
 	anyPlaces = regexp.MustCompile(`("places":\[\{[^\]]*\]\})(,\{[^\]]*\]\})*`)
 )
 
-// anyPlace has an expression for each way to name a place. One with alternatives would be far slower.
+// anyPlace has one expression for each way in which replies name a location. A single expression
+// with alternatives would be much slower.
 var anyPlace = []*regexp.Regexp{
 	regexp.MustCompile(`("slot":)\d+`), regexp.MustCompile(`("partition":)\d+`), regexp.MustCompile(`("key":")\d+`), regexp.MustCompile(`(partition )\d+`),
 }
 
-// onOneNode makes what is said of a scattered cluster look as if it had one node.
+// onOneNode rewrites replies from a scattered cluster to look as if it had one node.
 var onOneNode = strings.NewReplacer("node-b", "node-a", "node-c", "node-a", `"local":false,"caught_up":false`, `"local":true,"caught_up":true`)
 
-// nameless replaces what differs between two worlds in which the same happened: an id by
-// its time, which no two things share, a cursor that nobody can read by its length, and
-// what is random, such as where on the ring an account lies.
+// normalize replaces values that differ between two equivalent worlds. Ids are replaced by their
+// timestamps, which are unique, and opaque cursors by their length. Random values, such as an
+// account's position on the ring, are masked.
 func (v *viewing) nameless(text string) string {
 	text = replaceIDs(text, func(id string) string {
 		return fmt.Sprintf("<%.3fs>", social.TimeOf(id).Sub(v.begun).Seconds())
@@ -198,7 +199,8 @@ func replaceIDs(text string, by func(id string) string) string {
 	return out.String() + text[done:]
 }
 
-// listens keeps what came by stream, and what comes when it resumes from its first event.
+// recordStream records the events of a stream, and those that it delivers when resumed from its
+// first event.
 func (v *viewing) listens(l *listener) {
 	first := l.events()[0].id
 	v.events("events", l)
@@ -207,8 +209,8 @@ func (v *viewing) listens(l *listener) {
 	v.events("events, resumed", l)
 }
 
-// followsPublicly keeps what the public change feed has told two readers: one that returns after
-// everything has happened, and one that begins then.
+// recordPublicFeed records what the public change feed sends to two readers: one that resumes after
+// everything has happened, and one that starts then.
 func (v *viewing) followsPublicly() {
 	for question, f := range map[string]*follower{"the feed, resumed": v.public, "the feed from the beginning": v.publicFollower()} {
 		f.read(0, 0)
@@ -226,8 +228,8 @@ func (v *viewing) followsPublicly() {
 	}
 }
 
-// events keeps the items of a stream by channel, and ends it. Counts are left out: they
-// are those of the moment.
+// events records the items of a stream by channel, and closes it. Counts are left out, because they
+// depend on timing.
 func (v *viewing) events(question string, l *listener) {
 	l.stop()
 	if odd := oddTimes(l.body(), ""); odd != "" {

@@ -9,8 +9,8 @@ import (
 	"grapevine/services/social"
 )
 
-// The people of the world in which visibility is tested. Most are named after what they
-// are to ada: services/DESIGN.md states what each of them may see.
+// The users of the world in which visibility is tested. Most are named after their relation to ada;
+// services/DESIGN.md states what each of them may see.
 var people = []string{
 	"ada", "eve", // authors
 	"follower", "former", "friend", "mentioned", "stranger",
@@ -21,16 +21,16 @@ var people = []string{
 	"deleted",
 }
 
-// banned is suspended. In the world of each viewer, it never signed up.
+// banned is a suspended account. In each viewer's world, it never signed up.
 const banned = "banned"
 
-// Two viewers are no accounts.
+// Two viewers are not accounts.
 const (
 	visitor  = "visitor"  // without a token
 	operator = "operator" // with the operator token
 )
 
-// The relations that hold when the world is looked at.
+// The relations in force when the world is observed.
 var (
 	follows = map[string][]string{
 		"ada": {"friend", "eve"}, "eve": {"mentioned"}, "friend": {"ada"}, "follower": {"ada", "eve"},
@@ -44,19 +44,19 @@ func blocked(a, b string) bool {
 	return slices.Contains(blocks[a], b) || slices.Contains(blocks[b], a)
 }
 
-// note is a post of the world.
+// worldPost is a post in the world.
 type note struct {
 	name, by string
 	to       social.Visibility
 	text     string
 	mentions []string
-	named    bool   // the readers are in to, and are the mentions; else the text names them
+	named    bool   // mentions are sent as the recipients ("to"); otherwise the text names them
 	replyTo  string // the name of a post
 	repostOf string
 	deleted  bool
 }
 
-// open reports whether a note was written for a viewer, deleted or not.
+// isFor reports whether a viewer is in a post's audience, whether or not it is deleted.
 func (n *note) open(to string) bool {
 	switch {
 	case n.by == to:
@@ -71,8 +71,8 @@ func (n *note) open(to string) bool {
 	return true
 }
 
-// world is a node with the people and what they did. In the world of a viewer, everything
-// is left out that this viewer may not know.
+// world is a node with the users and their actions. A viewer's world omits everything that this
+// viewer may not know.
 type world struct {
 	*simulation
 	viewer  string // "" for the world with everything
@@ -82,18 +82,18 @@ type world struct {
 	owners  map[string]string    // of the same
 	made    []string             // their names, in order
 	streams map[string]*listener // by viewer
-	spare   map[string]string    // the token of a second log-in, by viewer
-	public  *follower            // of the change feed, since before the first post
+	spare   map[string]string    // the token of a second login, by viewer
+	public  *follower            // follows the change feed from before the first post
 	begun   time.Time
 	acts    int
 
-	documented []*apiOperation // once operations has read them
+	documented []*apiOperation // cached by operations
 }
 
 // begin is when everything begins, in virtual time.
 var begin = time.Date(2000, 1, 1, 0, 1, 0, 0, time.UTC)
 
-// pause separates the acts. It is long enough for all consequences of an act.
+// pause separates the actions. It is long enough for the fan-out of an action to complete.
 const pause = 500 * time.Millisecond
 
 func newWorld(s *simulation, viewer string) *world {
@@ -114,8 +114,8 @@ func newWorld(s *simulation, viewer string) *world {
 	return w
 }
 
-// act does something at its own time, unless the viewer of this world may not know of it.
-// Nil means that everybody may.
+// act performs an action in its own time slot, unless the viewer of this world may not know of it.
+// If known is nil, everybody may.
 func (w *world) act(known func(viewer string) bool, do func()) {
 	w.t.Helper()
 	w.acts++
@@ -138,8 +138,8 @@ func (w *world) note(name string) *note {
 	return w.notes[i]
 }
 
-// secret reports whether a viewer may not know of a post. What a visitor without a token
-// sees is no secret from an account that a block hides it from.
+// secret reports whether a viewer may not know of a post. A post that visitors can see without a
+// token is not secret, even from an account that a block hides it from.
 func (w *world) secret(n *note, viewer string) bool {
 	if n.repostOf != "" && w.secret(w.note(n.repostOf), viewer) {
 		return true
@@ -151,7 +151,7 @@ func (w *world) knows(n *note) func(string) bool {
 	return func(viewer string) bool { return !w.secret(n, viewer) }
 }
 
-// shows reports whether a viewer is to see a post now.
+// shows reports whether a viewer should see a post now.
 func (w *world) shows(n *note, viewer string) bool {
 	if n.repostOf != "" && !w.shows(w.note(n.repostOf), viewer) {
 		return false
@@ -159,8 +159,8 @@ func (w *world) shows(n *note, viewer string) bool {
 	return !n.deleted && n.open(viewer)
 }
 
-// make creates a thing and remembers its id. Where the viewer may not know of it, the id is
-// one that nothing ever had.
+// make creates an item and records its id. If the viewer may not know of it, it records an unused
+// id instead.
 func (w *world) make(name, owner string, known func(string) bool, do func() string) {
 	w.t.Helper()
 	w.made = append(w.made, name)
@@ -171,7 +171,7 @@ func (w *world) make(name, owner string, known func(string) bool, do func() stri
 	}
 }
 
-// create posts body to path as a person, and returns the id of what was made.
+// create posts body to path as a user, and returns the id of the new item.
 func (w *world) create(who, path string, body any) string {
 	w.t.Helper()
 	var made struct{ ID string }
@@ -188,8 +188,8 @@ func (w *world) does(known func(string) bool, who, method, path string, body any
 	})
 }
 
-// write makes a post. The text is followed by a word that no other post has. A reply to a
-// post that the viewer may not know of is a post by itself in the viewer's world.
+// write creates a post, and appends a unique word to its text. A reply to a post that the viewer
+// may not know of is a standalone post in the viewer's world.
 func (w *world) write(n note) {
 	w.t.Helper()
 	n.text += " " + markOf(n.name) + " https://example.org/" + markOf(n.name)
@@ -213,7 +213,8 @@ func (w *world) write(n note) {
 
 func markOf(name string) string { return strings.ReplaceAll(name, "-", "") + "mark" }
 
-// on does something with a post that exists, known to those who may know of the post.
+// on performs an action on an existing post. Viewers who may know of the post may know of the
+// action.
 func (w *world) on(post, who, method, what string, body any) {
 	w.t.Helper()
 	n := w.note(post)
@@ -221,7 +222,7 @@ func (w *world) on(post, who, method, what string, body any) {
 	n.deleted = n.deleted || method == "DELETE" && what == ""
 }
 
-// repost makes a repost, whose id only its author's list tells.
+// repost creates a repost, whose id can only be found in its author's list of posts.
 func (w *world) repost(name, who, post string) {
 	w.t.Helper()
 	n := note{name: name, by: who, to: social.Public, repostOf: post}
@@ -234,8 +235,8 @@ func (w *world) repost(name, who, post string) {
 	})
 }
 
-// relate has people follow, block and mute one another. Some did so before, and some
-// posted before that.
+// relate makes users follow, block and mute one another. It includes earlier relations, and posts
+// that predate them.
 func (w *world) relate() {
 	for _, who := range []string{"former", "blocked", "blocker", "deleted"} {
 		w.does(nil, who, "PUT", "/v1/users/@"+who+"/following/@ada", nil)
@@ -273,7 +274,7 @@ func (w *world) relate() {
 	w.does(nil, "deleted", "DELETE", "/v1/users/@deleted", nil)
 }
 
-// ban has an account do all that is counted, and the operator suspend it.
+// ban makes an account perform every action that is counted, and the operator suspend it.
 func (w *world) ban() {
 	nobody := among()
 	for _, who := range []string{"ada", "eve"} {
@@ -289,7 +290,7 @@ func (w *world) ban() {
 	})
 }
 
-// employers have a queue with a job, a schedule and a worker token, and a scheduled post.
+// queueOwners each have a queue with a job, a schedule and a worker token, and a scheduled post.
 var employers = []string{"ada", "eve"}
 
 func (w *world) employ() {
@@ -307,12 +308,12 @@ func (w *world) employ() {
 	}
 }
 
-// onLists are the members of everybody's list, as far as a block or their being the owner
-// does not prevent it.
+// listMembers are the members of every user's list, except for its owner and where a block prevents
+// it.
 var onLists = []string{"ada", "eve", "follower"}
 
-// keep has everybody keep a list and three webhooks, one of them disabled, so that its
-// deliveries wait.
+// createListsAndWebhooks gives every user a list and three webhooks. One webhook is disabled, so
+// that its deliveries stay pending.
 func (w *world) keep() {
 	for _, who := range people {
 		if who == "deleted" {
@@ -339,7 +340,7 @@ func (w *world) keep() {
 	}
 }
 
-// talk has people post to everybody, to followers and to one another, and react.
+// postAndReact makes users post publicly, to followers and to one another, and react to the posts.
 func (w *world) talk() {
 	for _, author := range []string{"ada", "eve", "blocked", "blocker", "stranger"} {
 		w.write(note{name: author + "-public", by: author, to: social.Public, text: "a common thing by " + author + " #grape"})
@@ -376,7 +377,7 @@ func (w *world) talk() {
 	}
 	for _, post := range []string{"ada-public", "ada-followers", "ada-direct", "eve-followers"} {
 		n := w.note(post)
-		n.text += " and a common correction for @stranger #late" // who is not among those whom a direct post is for
+		n.text += " and a common correction for @stranger #late" // who is not a recipient of the direct posts
 		w.on(post, n.by, "PATCH", "", map[string]string{"text": n.text})
 	}
 	w.on("ada-public", "ada", "PUT", "/pin", nil)
@@ -391,5 +392,5 @@ func (w *world) talk() {
 			map[string]string{"channel": "news", "message": "a message of " + who})
 	}
 	w.write(note{name: "last-public", by: "eve", to: social.Public, text: "a common end #grape"})
-	time.Sleep(10 * time.Second) // until everything has its consequences
+	time.Sleep(10 * time.Second) // until fan-out is complete
 }

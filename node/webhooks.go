@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-// content implements webhooks.Content: the bodies of webhooks have the JSON of /v1.
+// content implements webhooks.Content. Webhook bodies use the JSON of /v1.
 type content struct {
 	inbox *notify.Service
 	posts *posts.Service

@@ -13,12 +13,12 @@ import (
 	"grapevine/services/platform/delivery"
 )
 
-// inboxOfHooks receives webhook requests in place of the network.
+// webhookRecorder receives webhook requests in place of the network.
 type inboxOfHooks struct {
 	mu     sync.Mutex
 	refuse bool
-	got    map[string][]string // the ids that came, by URL, once each
-	times  map[string]int      // how often each came
+	got    map[string][]string // distinct event ids received, by URL
+	times  map[string]int      // how often each was received
 }
 
 func newInboxOfHooks() *inboxOfHooks {
@@ -81,7 +81,7 @@ func TestWebhooksAreSentByWhicheverNodeIsLeft(t *testing.T) {
 		s.expect(http.StatusNoContent, 2, bob, "PUT", "/v1/users/"+bob.ID+"/following/@ada", nil, nil)
 		s.expect(http.StatusAccepted, 0, ada, "POST", path+"/test", nil, nil)
 		s.received(url, 2)
-		time.Sleep(time.Second) // until the channel's owners know who listens
+		time.Sleep(time.Second) // until the channel's owners know of the subscription
 		s.expect(http.StatusAccepted, 1, bob, "POST", "/v1/notifications", map[string]string{"channel": "News", "message": "hello"}, nil)
 		s.received(url, 3)
 

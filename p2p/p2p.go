@@ -33,7 +33,7 @@ var (
 	ErrClosed = errors.New("p2p: closed")
 )
 
-// MaxMessage bounds a request, a reply and a published message, in bytes.
+// MaxMessage is the maximum size of a request, a reply or a published message, in bytes.
 const MaxMessage = 1<<20 - 4096
 
 // RemoteError is an error that a peer's handler returned, as transferred over the
@@ -103,10 +103,10 @@ type Addrs struct {
 // Member is a node that has been seen, whether it is alive or not.
 type Member struct {
 	ID    NodeID
-	Name  string // what its operator calls it; several nodes may have the same, or none
+	Name  string // set by the operator; may be empty, and need not be unique
 	Addrs Addrs
 	Alive bool
-	Edge  bool // it says that it keeps no data
+	Edge  bool // it announces that it stores no data
 	// Older means that the node runs the previous release.
 	Older bool
 	// Refused means that the node is running a release before the previous one. It is not Alive.
@@ -116,10 +116,10 @@ type Member struct {
 // UpgradeAdvice tells an operator what to do about a Refused member.
 const UpgradeAdvice = "upgrade through the previous release, or stop all nodes and upgrade them together"
 
-// MaxName bounds the name of a node, in bytes.
+// MaxName is the maximum length of a node's name, in bytes.
 const MaxName = 48
 
-// VerifyName checks the name of a node; "" is none.
+// VerifyName validates the name of a node. "" means no name.
 func VerifyName(name string) error {
 	wrong := func(r rune) bool {
 		return r != '-' && r != '_' && r != '.' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
@@ -143,6 +143,6 @@ type Members interface {
 	// changed, and a function that ends the subscription. One signal may stand for
 	// several changes.
 	Updates() (updates <-chan struct{}, stop func())
-	// Close ends this node's participation without telling the others.
+	// Close ends this node's participation without notifying the others.
 	Close() error
 }

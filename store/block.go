@@ -8,26 +8,26 @@ import (
 	"fmt"
 )
 
-// MaxBlock bounds the bytes of a block. One fits into a message between nodes.
+// MaxBlock is the maximum size of a block, in bytes. A block fits in one message between nodes.
 const MaxBlock = 512 << 10
 
-// BlockID names a block: the SHA-256 of its bytes.
+// BlockID identifies a block. It is the SHA-256 of the block's content.
 type BlockID [sha256.Size]byte
 
-// Blocks keeps blocks: immutable pieces of the content of files, each on the owners of the slot
-// that its name gives. Store/blocks implements it, on any node.
+// Blocks stores blocks, the immutable chunks of file content. Each block is stored on the owners of
+// the slot that its ID determines. Package store/blocks implements it, on any node.
 type Blocks interface {
-	// Put keeps a block, with as many durable copies as the Request in the context asks for.
-	// One that no row uses goes after a day. Put does not use data after it has returned.
+	// Put stores a block with as many durable copies as the context's Request requires. A block
+	// that no row references is deleted after a day. Put does not retain data.
 	Put(ctx context.Context, data []byte) (BlockID, error)
 	// Get returns the content of a block, or ErrNotFound if no owner has it.
 	Get(ctx context.Context, id BlockID) ([]byte, error)
 }
 
-// BlockIDOf returns the name of a block with this content.
+// BlockIDOf returns the ID of a block with the given content.
 func BlockIDOf(data []byte) BlockID { return sha256.Sum256(data) }
 
-// ParseBlockID reads the text form of a name.
+// ParseBlockID parses the text form of a block ID.
 func ParseBlockID(s string) (BlockID, error) {
 	var id BlockID
 	b, err := hex.DecodeString(s)
@@ -37,8 +37,8 @@ func ParseBlockID(s string) (BlockID, error) {
 	return id, nil
 }
 
-// String returns the name as 64 lower-case hexadecimal digits.
+// String returns the ID as 64 lower-case hexadecimal digits.
 func (id BlockID) String() string { return hex.EncodeToString(id[:]) }
 
-// Slot returns the slot in which the block lies.
+// Slot returns the slot in which the block is stored.
 func (id BlockID) Slot() Slot { return Slot(binary.BigEndian.Uint16(id[:])) }

@@ -2,34 +2,37 @@ package store
 
 import "context"
 
-// Invalidator is called with the keys of changed rows. For a row that this node stores, that is before the
-// write is acknowledged, so that caches serve no older value afterwards. For another, it is when the change
-// arrives by a subscription. Calls may be concurrent. It must not block, nor keep the slice.
+// Invalidator is called with the keys of changed rows. For a row stored on this node, it is called
+// before the write is acknowledged, so that caches serve no older value afterwards. For other rows,
+// it is called when a subscription delivers the change. Calls may be concurrent. It must not block
+// or retain the slice.
 type Invalidator func(keys []Key)
 
-// Subscriptions lets caches keep values made from rows that other nodes own. An owner pushes the changes of
-// the rows that this node has read, and the Invalidator is called for them. A value is cached with the Version
-// from before its rows were read, provided that Subscribed was true then.
+// Subscriptions lets caches hold values derived from rows that other nodes own. Owners push changes
+// to the rows that this node has read, and the Invalidator is called for them. Cache a value with
+// the Version obtained before its rows were read, and only if Subscribed was true at that point.
 type Subscriptions interface {
-	// Subscribed reports whether a request may use the values of a slot whose Version still holds. They reflect
-	// the session's writes, and what an owner had at most a second ago. It may wait for one round trip.
+	// Subscribed reports whether a request may use a slot's cached values whose Version is still
+	// current. Such values reflect the session's writes and an owner's state at most a second ago.
+	// It may wait for one round trip.
 	Subscribed(ctx context.Context, slot Slot) bool
-	// Expect begins what Subscribed would wait for, so that these waits overlap.
+	// Expect starts the round trip that Subscribed would wait for, so that several waits overlap.
 	Expect(ctx context.Context, slot Slot)
-	// Version returns a number that changes whenever changes of some families in a slot may have been missed;
-	// without families, of any. It is 0 exactly while this node serves the slot itself.
+	// Version returns a number that changes whenever changes to the given families in a slot may
+	// have been missed. No families means all families. It is 0 if and only if this node serves the
+	// slot itself.
 	Version(slot Slot, families ...Family) uint64
-	// Prefetch prepares for reads that are about to follow, with one request to each owner. Each list is of
-	// one slot, and is fetched only if its first read would have to ask another node.
+	// Prefetch prepares for upcoming reads with one request per owner. Each list belongs to one
+	// slot, and is fetched only if its first read would have to query another node.
 	Prefetch(ctx context.Context, lists ...[]Read)
 }
 
-// ReadKind tells the methods of Rows apart.
+// ReadKind identifies a read method of Rows.
 type ReadKind uint8
 
 // The kinds of reads.
 const (
-	ReadRow   ReadKind = iota // Get, of the row whose Sort is the Prefix
+	ReadRow   ReadKind = iota // Get; Prefix is the row's Sort
 	ReadRange                 // Scan
 	ReadCount                 // Count
 )
@@ -40,13 +43,13 @@ type Read struct {
 	Range
 }
 
-// RowRead returns the read of one row.
+// RowRead returns a Read that gets one row.
 func RowRead(k Key) Read {
 	return Read{ReadRow, Range{Slot: k.Slot, Family: k.Family, Prefix: k.Sort, Limit: 1}}
 }
 
-// RangeRead returns the scan of a range.
+// RangeRead returns a Read that scans a range.
 func RangeRead(r Range) Read { return Read{ReadRange, r} }
 
-// CountRead returns the count of a range.
+// CountRead returns a Read that counts the rows in a range.
 func CountRead(r Range) Read { return Read{ReadCount, r} }

@@ -12,10 +12,10 @@ type Engine interface {
 	// View calls fn with a consistent snapshot, valid until fn returns, and
 	// returns fn's error.
 	View(fn func(Snapshot) error) error
-	// Commit applies a batch atomically and returns when it is durable (synced).
-	// Concurrent commits share syncs. It returns ErrBatchTooLarge, ErrNoSpace, or
-	// ErrEngineClosed without having applied anything. ctx limits only the wait for the
-	// commit's turn; a commit that has begun is not interrupted. It keeps nothing of the batch.
+	// Commit applies a batch atomically and returns when it is durable (synced). Concurrent commits
+	// share syncs. If it returns ErrBatchTooLarge, ErrNoSpace or ErrEngineClosed, nothing was
+	// applied. ctx limits only the time spent in the queue; a commit that has started is not
+	// interrupted. Commit does not retain the batch.
 	Commit(ctx context.Context, b *Batch) error
 	// MaxBatch returns the greatest Batch.Size that Commit accepts.
 	MaxBatch() int
@@ -44,7 +44,7 @@ type EngineStats struct {
 	NeedBytes uint64 `json:"-"`
 	ReadOnly  bool   `json:"read_only"`
 	Commits   uint64 `json:"commits"` // batches committed
-	Syncs     uint64 `json:"syncs"`   // synced transactions they took
+	Syncs     uint64 `json:"syncs"`   // synced transactions used to commit them
 }
 
 // Batch is a list of puts and deletes. The last operation on a key wins.
@@ -59,13 +59,13 @@ type BatchOp struct {
 	Delete     bool
 }
 
-// Put adds a put. The batch keeps the slices.
+// Put adds a put. The batch retains the slices.
 func (b *Batch) Put(key, value []byte) {
 	b.Ops = append(b.Ops, BatchOp{Key: key, Value: value})
 	b.size += len(key) + len(value) + opOverhead
 }
 
-// Delete adds a delete. The batch keeps the slice.
+// Delete adds a delete. The batch retains the slice.
 func (b *Batch) Delete(key []byte) {
 	b.Ops = append(b.Ops, BatchOp{Key: key, Delete: true})
 	b.size += len(key) + opOverhead

@@ -7,31 +7,31 @@ import (
 	"grapevine/crdt/causal"
 )
 
-// Copies reads what this node itself has of partitions, for those who follow them.
+// Copies gives consumers of the change log access to this node's own copies of partitions.
 type Copies interface {
-	// Copy returns the writes of a partition that are applied here, and the number of the
-	// copy. A copy that was away, or behind, has another number afterwards. Ok is false while
-	// the node does not own the partition or has not caught up with it.
+	// Copy returns the writes of a partition that were applied locally, and a number that
+	// identifies the local copy. The number changes after the copy was absent or out of date. ok is
+	// false while the node does not own the partition or has not caught up with it.
 	Copy(p Partition) (applied *causal.Vector, number int, ok bool)
-	// Look calls fn with the state of this node at one moment, which is valid until fn
-	// returns. When Look returns, Copy has every write that fn could see.
+	// View calls fn with a snapshot of this node's state, which is valid until fn returns. When
+	// View returns, Copy includes every write that fn could see.
 	Look(ctx context.Context, fn func(Look) error) error
-	// CatchUp fetches what the other reachable owners of partitions have, or as much of it as
-	// comes before ctx ends.
+	// CatchUp fetches missing writes from the other reachable owners of the partitions, as many as
+	// arrive before ctx ends.
 	CatchUp(ctx context.Context, ps []Partition)
 }
 
-// Look is the state of a node's rows and change log at one moment.
+// View is a snapshot of a node's rows and change log.
 type Look interface {
-	// Get returns a row, which is zero if there is none.
+	// Get returns a row, or the zero Row if there is none.
 	Get(k Key) (crdt.Row, error)
 	// Scan returns the visible rows of a range.
 	Scan(r Range) ([]Entry, error)
-	// Rows calls visit with the visible rows of some families in a partition, in the order of
-	// their keys, until it returns false. After, unless it is zero, is a key to begin behind.
+	// Rows calls visit with the visible rows of the selected families in a partition, in key order,
+	// until visit returns false. If after is not zero, it starts after that key.
 	Rows(p Partition, after Key, families func(Family) bool, visit func(Entry) bool) error
-	// Changes calls visit with the kept changes from a position on, until it returns false.
+	// Changes calls visit with the retained changes after a position, until visit returns false.
 	Changes(after uint64, visit func(Change) bool) error
-	// ChangesBack calls visit with the kept changes from the newest back.
+	// ChangesBack calls visit with the retained changes, newest first, until visit returns false.
 	ChangesBack(visit func(Change) bool) error
 }

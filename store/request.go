@@ -12,7 +12,7 @@ import (
 	"grapevine/crdt/causal"
 )
 
-// Consistency is how many owners a read asks.
+// Consistency determines how many owners a read queries.
 type Consistency uint8
 
 const (
@@ -39,11 +39,11 @@ type Request struct {
 	// It has at most MaxRequestID bytes, may be empty, and is set before the first read
 	// or write.
 	ID string
-	// Brief promises that the call waits for no events, so that rows as they were just before it
-	// began will do. Only then are Subscriptions and the cache of rows used.
+	// Brief promises that the call does not wait for events, so rows as of just before its start
+	// are fresh enough. Subscriptions and the row cache are used only if it is set.
 	Brief bool
-	// Writes says that the call may write. What it decides on must be as an owner had it when the call began,
-	// so it renews the lease of cached rows first.
+	// Writes means that the call may write. Its decisions must be based on an owner's state at the
+	// start of the call, so it first renews the lease on cached rows.
 	Writes bool
 
 	missed atomic.Bool
@@ -56,7 +56,7 @@ type Request struct {
 	wrote   bool
 }
 
-// MaxRequestID bounds the bytes of a request's id.
+// MaxRequestID is the maximum length of a request ID, in bytes.
 const MaxRequestID = 64
 
 // Seen identifies a write by its partition and dot.
@@ -77,11 +77,11 @@ type Need struct {
 type written struct {
 	partition Partition
 	Need
-	own bool // of this call, and not only of the token that it resumed
+	own bool // written by this call, not just inherited from the resumed token
 }
 
-// maxSession bounds the entries of a session token, one per partition and coordinator.
-// The least recently written are dropped.
+// maxSession is the maximum number of entries in a session token, which has one per partition and
+// coordinator. The least recently written are dropped.
 const maxSession = 16
 
 // ErrSession is returned for a session token that no node issued.
@@ -100,25 +100,26 @@ func RequestOf(ctx context.Context) *Request {
 	return r
 }
 
-// Miss notes that an owner did not answer a read from Everyone.
+// Miss records that an owner did not answer a read with consistency Everyone.
 func (r *Request) Miss() {
 	if r != nil {
 		r.missed.Store(true)
 	}
 }
 
-// Missed reports whether Miss was called. Reads that another node serves do not tell.
+// Missed reports whether Miss was called. Reads served by another node do not report misses.
 func (r *Request) Missed() bool { return r != nil && r.missed.Load() }
 
-// NoteGap notes that a read found no owner of a partition, or that a query was not answered for all.
+// NoteGap records that a read reached no owner of a partition, or that a query did not cover all
+// partitions.
 func (r *Request) NoteGap() {
 	if r != nil {
 		r.gaps.Add(1)
 	}
 }
 
-// Gaps counts the calls of NoteGap. Services do without some of what they cannot read, so a
-// result may be incomplete if the count grew while it was made.
+// Gaps returns the number of calls to NoteGap. Services skip some data that they cannot read, so a
+// result may be incomplete if the count grew while it was being built.
 func (r *Request) Gaps() uint64 {
 	if r == nil {
 		return 0
@@ -126,13 +127,14 @@ func (r *Request) Gaps() uint64 {
 	return r.gaps.Load()
 }
 
-// AllowsSubscriptions reports whether Subscriptions are good enough for a request, which may be nil.
+// AllowsSubscriptions reports whether the request may be served from Subscriptions. r may be nil.
 func (r *Request) AllowsSubscriptions() bool { return r != nil && r.Brief && r.Consistency == One }
 
-// AllowsStale reports whether a request, which may be nil, may be given values that expire by age.
+// AllowsStale reports whether the request may be served cached values that expire by age. r may be
+// nil.
 func (r *Request) AllowsStale() bool { return r == nil || r.Consistency == One }
 
-// Began returns the time of its first call, by a clock of the store.
+// Began returns the value of now from its first call. now is a reading of the store's clock.
 func (r *Request) Began(now uint64) uint64 {
 	if r.began.Load() == 0 {
 		r.began.CompareAndSwap(0, now+1)

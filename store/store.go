@@ -80,7 +80,7 @@ type IndexRange struct {
 	Public bool `cbor:",omitempty"`
 }
 
-// Coverage is the number of partitions that a query asked, and how many of them answered.
+// Coverage is the number of partitions that were queried, and how many of them answered.
 type Coverage struct {
 	Asked    int `json:"asked"`
 	Answered int `json:"answered"`
@@ -98,7 +98,7 @@ const (
 	Update
 	// Remove ends all births of the row that the coordinator sees.
 	Remove
-	// The next is 5: to earlier builds, 4 is to add to a counter.
+	// The next Op must be 5: earlier builds use 4 for adding to a counter.
 )
 
 // Condition is checked by the coordinator against its own state, atomically with the
@@ -140,7 +140,7 @@ type Write struct {
 	Serial    bool
 }
 
-// MaxWrite bounds the encoded bytes of a Write.
+// MaxWrite is the maximum encoded size of a Write, in bytes.
 const MaxWrite = 256 << 10
 
 // Receipt is the result of a write. Dot is zero when the write changed nothing.
@@ -155,26 +155,27 @@ type Receipt struct {
 type Rows interface {
 	// Get returns a row, or ErrNotFound if it does not exist.
 	Get(ctx context.Context, k Key) (crdt.Row, error)
-	// GetMany returns the rows of the keys in the order of ks. For an absent row, Exists
-	// is false. It asks each owner involved once.
+	// GetMany returns the rows of the keys in the order of ks. For an absent row, Exists is false.
+	// It sends one request to each owner involved.
 	GetMany(ctx context.Context, ks []Key) ([]crdt.Row, error)
 	// Scan returns the existing rows of a range in order.
 	Scan(ctx context.Context, r Range) ([]Entry, error)
 	// Count returns the number of existing rows in a range, up to its Limit. The owner
 	// reads and counts them; they are not transferred.
 	Count(ctx context.Context, r Range) (int, error)
-	// CountMany returns the Count of each range, in order. It asks each owner involved
-	// once.
+	// CountMany returns the Count of each range, in order. It sends one request to each owner
+	// involved.
 	CountMany(ctx context.Context, rs []Range) ([]int, error)
-	// ScanIndex returns existing rows of an indexed family over all slots in the
-	// order of Sort, asking each partition once.
+	// ScanIndex returns existing rows of an indexed family over all slots in the order of Sort. It
+	// queries each partition once.
 	ScanIndex(ctx context.Context, r IndexRange) ([]Entry, Coverage, error)
 	// Write applies a write and waits for the required copies.
 	Write(ctx context.Context, w Write) (Receipt, error)
-	// WriteMany applies independent writes of background work, which has no Request, in any order.
-	// It asks each coordinator involved once. Unless they are urgent, their copies may wait some tens
-	// of milliseconds to share messages. It calls done, possibly concurrently, with the index and
-	// the result of each write as soon as that is known, and returns after the last.
+	// WriteMany applies independent writes in any order. It is for background work, which has no
+	// Request. It sends one request to each coordinator involved. Unless urgent is set, replication
+	// may be delayed by tens of milliseconds to batch messages. It calls done, possibly
+	// concurrently, with the index and result of each write as soon as that is known, and returns
+	// after the last.
 	WriteMany(ctx context.Context, ws []Write, urgent bool, done func(int, error))
 }
 
@@ -197,14 +198,14 @@ type ChangeLog interface {
 	Changes(ctx context.Context, after uint64, limit int) ([]Change, error)
 	// Last returns the Seq of the newest change, 0 if there is none.
 	Last() uint64
-	// Appended returns a channel that is signalled after changes were appended, and a
-	// function that ends the subscription. One signal may stand for several changes. If families
-	// are named, changes of others need not be signalled.
+	// Appended returns a channel that is signalled after changes were appended, and a function that
+	// ends the subscription. One signal may stand for several changes. If families are given,
+	// changes to other families may not be signalled.
 	Appended(families ...Family) (appended <-chan struct{}, stop func())
 	// Cursor returns a consumer's durable position, 0 if it has none.
 	Cursor(ctx context.Context, consumer string) (uint64, error)
-	// SaveCursor stores a consumer's position durably. Changes that all consumers have
-	// passed may be dropped. A consumer counts from its first SaveCursor on.
+	// SaveCursor stores a consumer's position durably. Changes that all consumers have passed may
+	// be dropped. A consumer is registered by its first SaveCursor.
 	SaveCursor(ctx context.Context, consumer string, seq uint64) error
 }
 

@@ -21,7 +21,7 @@ import (
 	"grapevine/testnet/internal/peers"
 )
 
-// usualGraph is where the Facebook graph of SNAP is looked for.
+// defaultGraph is the default location of SNAP's Facebook graph.
 const usualGraph = "../shared/data/graph-facebook"
 
 func benchFlags(f *flag.FlagSet, o *options) {
@@ -108,7 +108,8 @@ func runBench(ctx context.Context, o *options) (err error) {
 	return measure(ctx, o, cfg)
 }
 
-// openGraph reads the graph in dir or, if none is named, the usual one. It is empty if that is missing.
+// openGraph reads the graph in dir or, if dir is empty, the default one. The result is empty if
+// that is missing.
 func openGraph(dir string) (*dataset.Dataset, error) {
 	sets, err := openData(cmp.Or(dir, usualGraph), 0)
 	if dir == "" && errors.Is(err, fs.ErrNotExist) {
@@ -148,8 +149,8 @@ func benchNew(ctx context.Context, o *options, cfg bench.Config) (err error) {
 	return measure(ctx, o, cfg)
 }
 
-// program returns the path of a build: an existing file, or else a commit or, if build is empty,
-// the working tree, which it builds to the path out.
+// program returns the path of a build. Build is an existing file, a commit, or empty for the
+// working tree; the latter two are built to the path out.
 func program(ctx context.Context, o *options, build, out string) (string, error) {
 	if info, err := os.Stat(build); err == nil && !info.IsDir() {
 		return build, nil
@@ -202,5 +203,5 @@ func measure(ctx context.Context, o *options, cfg bench.Config) error {
 // baseline serves the HTTP baseline of package bench until standard input ends.
 func baseline(_ context.Context, _ *options) error { return bench.Serve(os.Stdin, os.Stdout) }
 
-// gateway is an object store that the nodes are compared with.
+// gateway serves the object store that the nodes are compared with.
 func gateway(ctx context.Context, o *options) error { return peers.ServeGateway(ctx, o.args) }

@@ -26,11 +26,11 @@ func compareFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.bin, "bin", "", "run this grapevine `program` instead of building one")
 }
 
-// newcomers is the number of users who sign up in addition to those of datasets.
+// extraUsers is the number of users who sign up in addition to those of datasets.
 const newcomers = 30
 
-// runCompare applies the same actions to a new cluster and to a model in memory, kills a
-// node half-way, and compares the answers of all nodes with the model's.
+// runCompare applies the same actions to a new cluster and to an in-memory model, kills a node
+// halfway, and compares the answers of all nodes with the model's.
 func runCompare(ctx context.Context, o *options) (err error) {
 	c, err := startTemporary(ctx, o, "compare")
 	if c != nil {

@@ -98,7 +98,7 @@ func (c command) up() {
 	}
 }
 
-// does runs a verb, which must succeed, and returns its output.
+// mustRun runs a verb, which must succeed, and returns its output.
 func (c command) does(args ...string) string {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)

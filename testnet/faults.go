@@ -11,7 +11,7 @@ import (
 	"grapevine/testnet/internal/cluster"
 )
 
-// named returns the running testnet and the nodes that the arguments name.
+// named returns the running testnet and the nodes that the arguments specify.
 func named(o *options) (*cluster.Cluster, []cluster.Node, error) {
 	c, err := running(o)
 	if err != nil {
@@ -103,7 +103,7 @@ func stop(_ context.Context, o *options) error {
 	return c.StopSupervisor()
 }
 
-// statusTimeout bounds the wait for one node's health.
+// statusTimeout is the timeout for one node's health report.
 const statusTimeout = 3 * time.Second
 
 func status(ctx context.Context, o *options) error {
@@ -127,7 +127,7 @@ func status(ctx context.Context, o *options) error {
 	return errors.Join(t.Flush(), ctx.Err())
 }
 
-// judgement returns the health status that a node reports about itself.
+// reportedHealth returns the health status that a node reports about itself.
 func judgement(ctx context.Context, n cluster.Node) string {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()

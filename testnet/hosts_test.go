@@ -70,7 +70,7 @@ func runOnHosts(t *testing.T, scenario, binary string) {
 	}
 }
 
-// hosts are machines of their own.
+// hosts are separate machines, simulated with network namespaces.
 type hosts struct {
 	*lab.Lab
 	binary, dir string
@@ -88,7 +88,7 @@ func onHosts(binary, dir string, scenario func(hosts) error) error {
 	return scenario(hosts{l, binary, dir})
 }
 
-// start starts a node on each of three hosts, and waits until they are a cluster.
+// start starts a node on each of three hosts, and waits until they form a cluster.
 func (h hosts) start(flags ...string) (stop func(), err error) {
 	var nodes []*exec.Cmd
 	stop = func() {
@@ -122,7 +122,8 @@ func (h hosts) cutOff() {
 	h.Set(links)
 }
 
-// aCutOffNodeSuspectsItself has APIs that listen on the loopback, as by default.
+// isolatedNodeScenario checks that a cut-off node suspects itself. The APIs listen on loopback, as
+// by default.
 func aCutOffNodeSuspectsItself(h hosts) error {
 	stop, err := h.start()
 	defer stop()
@@ -136,12 +137,12 @@ func aCutOffNodeSuspectsItself(h hosts) error {
 	)
 }
 
-// until runs `grapevine status` on a host until it exits with a code and says all of want.
+// until runs `grapevine status` on a host until it exits with code and prints all of want.
 func (h hosts) until(host, code int, want ...string) error {
 	var out []byte
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		status := exec.Command(h.binary, "status")
-		_ = h.Enter(host, func() (err error) { // the exit code tells
+		_ = h.Enter(host, func() (err error) { // the exit code is checked instead
 			out, err = status.CombinedOutput()
 			return err
 		})
@@ -156,8 +157,8 @@ func (h hosts) until(host, code int, want ...string) error {
 	return fmt.Errorf("the status on host %d never says %q with exit code %d:\n%s", host, want, code, out)
 }
 
-// aProxyTurnsToTheOthers has HAProxy on the fourth host, with the example that comes with the
-// program.
+// proxyFailoverScenario runs HAProxy on the fourth host, with the example configuration that ships
+// with the program.
 func aProxyTurnsToTheOthers(h hosts) error {
 	stop, err := h.start("--http", "0.0.0.0:7400", "--trusted-proxies", h.Host(4))
 	defer stop()

@@ -96,7 +96,7 @@ func printPhases(o *options, d *dataset.Dataset, phases []load.Phase) {
 	_ = t.Flush()
 }
 
-// connect returns clients of nodes. An answer may take long while many users sign up.
+// connect returns clients for nodes. A reply may take long while many users sign up.
 func connect(nodes []cluster.Node) *loadgen.Nodes {
 	out := loadgen.Connect(20 * time.Second)
 	for _, n := range nodes {

@@ -36,7 +36,7 @@ func main() {
 	os.Exit(code)
 }
 
-// run executes the verb that args name and returns the exit code.
+// run executes the verb in args and returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
 	v, opts, err := parse(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
@@ -54,8 +54,8 @@ func run(ctx context.Context, args []string, stdout, stderr *os.File) int {
 	return exitFine
 }
 
-// parse returns the verb and its options. Flags may stand before and after positional
-// arguments and begin with one dash or two.
+// parse returns the verb and its options. Flags may come before or after positional arguments, and
+// begin with one dash or two.
 func parse(args []string, help io.Writer) (verb, *options, error) {
 	v := verbs[0]
 	if len(args) > 0 && args[0] != "" && args[0][0] != '-' {

@@ -56,8 +56,8 @@ func runTorture(ctx context.Context, o *options) error {
 	})
 }
 
-// inDir calls run with the run directory and the program to test. It removes a temporary
-// directory unless it shows why a run failed.
+// inDir calls run with the run directory and the program to test. It removes a temporary directory
+// unless that is needed to diagnose a failed run.
 func (o *options) inDir(ctx context.Context, run func(dir, binary string) error) error {
 	dir, temporary, err := o.torture.dir()
 	if err != nil {
@@ -114,8 +114,8 @@ func (t tortureOptions) binary(ctx context.Context, o *options, dir string) (str
 	return binary, cluster.Build(ctx, binary)
 }
 
-// apart runs this program again in its own namespaces. A Ctrl-C at the terminal reaches
-// the child too, and apart gives it a minute to exit by itself.
+// runInNamespaces runs this program again in its own namespaces. A Ctrl-C at the terminal reaches
+// the child too, which then gets a minute to exit by itself.
 func apart(ctx context.Context, o *options, dir, binary string) error {
 	args := []string{
 		"torture-apart", "-n", strconv.Itoa(o.nodes), "-for", o.torture.evil.String(), "-seed", strconv.FormatUint(o.seed, 10),
@@ -137,7 +137,7 @@ func apart(ctx context.Context, o *options, dir, binary string) error {
 	return nil
 }
 
-// tortureApart runs in the child process that apart starts.
+// tortureChild runs in the child process that runInNamespaces starts.
 func tortureApart(ctx context.Context, o *options) error {
 	if err := lab.MountProc(); err != nil {
 		return err
@@ -153,7 +153,7 @@ func tortureIn(ctx context.Context, o *options, dir, binary string) error {
 	}))
 }
 
-// conclude prints the report of a run, if there is one, keeps it in dir, and returns its verdict.
+// conclude prints the report of a run, if there is one, saves it in dir, and returns its verdict.
 func conclude(o *options, dir string) func(*torture.Report, error) error {
 	return func(report *torture.Report, err error) error {
 		if report == nil {

@@ -14,7 +14,7 @@ import (
 	"grapevine/testnet/internal/cluster"
 )
 
-// tortures runs the verb torture in c's run directory and returns its output.
+// runTorture runs the torture verb in c's run directory and returns its output.
 func (c command) tortures(args ...string) (string, error) {
 	b, err := exec.CommandContext(c.t.Context(), c.self, append([]string{"torture", "-bin", c.program, "-keep", c.data}, args...)...).CombinedOutput()
 	c.t.Logf("%s", b)

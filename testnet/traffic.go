@@ -13,7 +13,7 @@ import (
 	"grapevine/testnet/internal/bench"
 )
 
-// maxSimulated bounds the nodes of a simulated cluster.
+// maxSimulated is the maximum number of nodes in a simulated cluster.
 const maxSimulated = 128
 
 func trafficFlags(f *flag.FlagSet, o *options) {
@@ -30,7 +30,7 @@ func trafficFlags(f *flag.FlagSet, o *options) {
 	f.IntVar(&t.Follows, "follows", 45, "accounts that each follows")
 }
 
-// runTraffic counts in the test binary of package bench, which has virtual time.
+// runTraffic counts messages in the test binary of package bench, which has virtual time.
 func runTraffic(ctx context.Context, o *options) (err error) {
 	t := o.traffic
 	switch {

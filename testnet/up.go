@@ -73,7 +73,7 @@ func start(ctx context.Context, o *options, exited func(int, error)) (*cluster.C
 	})
 }
 
-// startTemporary is start in a directory of its own, which end removes.
+// startTemporary is like start, in a temporary directory that end removes.
 func startTemporary(ctx context.Context, o *options, name string) (*cluster.Cluster, error) {
 	dir, err := os.MkdirTemp("", "grapevine-"+name+"-")
 	if err != nil {

@@ -93,10 +93,10 @@ type options struct {
 	traffic  bench.TrafficConfig
 }
 
-// maxNodes bounds the nodes of a cluster.
+// maxNodes is the maximum number of nodes in a cluster.
 const maxNodes = 32
 
-// minKeys is the fewest objects of which a list has several pages.
+// minKeys is the minimum number of objects for which a listing has several pages.
 const minKeys = 2000
 
 // list is a flag that may be given more than once.
@@ -133,7 +133,7 @@ func checkFlags(f *flag.FlagSet, o *options) {
 	f.StringVar(&o.output, "o", "table", "table or json")
 }
 
-// verify reports every mistake at once.
+// verify reports all invalid options at once.
 func (o *options) verify() error {
 	var errs []error
 	check := func(ok bool, what string) {
@@ -169,11 +169,11 @@ func ownDir() string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("grapevine-testnet-%d", os.Getuid()))
 }
 
-// lastFile returns the path of the file that stores the last run directory named to up.
+// lastFile returns the path of the file that stores the last run directory given to up.
 func lastFile() string { return ownDir() + ".last" }
 
-// running opens the testnet that a verb acts on. If no directory is named and the default
-// one has no testnet, it opens the last one that was started in a named directory.
+// running opens the testnet that a verb acts on. If no directory is given and the default one has
+// no testnet, it opens the last one that was started in an explicit directory.
 func running(o *options) (*cluster.Cluster, error) {
 	c, err := cluster.Open(o.dir())
 	if err == nil || o.data != "" {
@@ -187,7 +187,7 @@ func running(o *options) (*cluster.Cluster, error) {
 	return nil, err
 }
 
-// remember stores a named run directory in lastFile, so that later verbs find its testnet.
+// remember stores an explicit run directory in lastFile, so that later verbs find its testnet.
 func remember(o *options) error {
 	if o.data == "" {
 		return nil

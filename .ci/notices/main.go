@@ -24,7 +24,7 @@ import (
 	"strings"
 )
 
-// preamble covers what the licence files of the modules do not.
+// preamble holds the notices that the modules' licence files do not cover.
 //
 //go:embed preamble.txt
 var preamble string

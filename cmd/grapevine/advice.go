@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// secretPlace is the placeholder for the secret in general advice.
+// secretPlaceholder stands for the secret flag in generic advice.
 const secretPlace = " --secret-file FILE"
 
-// here adapts the commands in advice to this call: they get the flags that select the
-// same cluster and the flag that named the secret, or no such flag if the context or the
-// environment names it.
+// adaptAdvice adapts the commands in advice to this invocation. They get the flags that select the
+// same cluster and the flag that supplied the secret, or no secret flag if the context or the
+// environment supplies it.
 func (c *console) here(do string, as operator) string {
 	secret := secretPlace
 	switch {
@@ -25,7 +25,7 @@ func (c *console) here(do string, as operator) string {
 		secret, asking := secret, c.asking
 		if strings.Contains(command, " --node ") {
 			asking = ""
-			if as.SecretFile == "" && as.Data != "" { // the directory is that of another node
+			if as.SecretFile == "" && as.Data != "" { // the directory belongs to another node
 				secret = " --secret-file " + secretFileOf(as.Data)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// advised matches the commands that a text tells the user to run.
+// advisedCommand matches the commands that a message asks the user to run.
 var advised = regexp.MustCompile("`grapevine ([^`]*)`")
 
 // newParser returns the parser of the command line.
@@ -29,8 +29,8 @@ func newParser(t *testing.T) *kong.Kong {
 	return parser
 }
 
-// refusal returns why the program would reject a command as printed, or "" if it would
-// run it: the command does not parse, or it lacks the secret that it needs.
+// whyRejected returns why the program would reject a command as printed, or "" if it would run it.
+// A command is rejected if it does not parse or lacks a secret that it needs.
 func refusal(parser *kong.Kong, command string) string {
 	parsed, err := parser.Parse(strings.Fields(command))
 	if err != nil {
@@ -54,8 +54,8 @@ func refusal(parser *kong.Kong, command string) string {
 	return ""
 }
 
-// said returns the string literals in the source of a package, with X in place of
-// inserted values.
+// stringLiterals returns the string literals in a package's source, with X in place of inserted
+// values.
 func said(t *testing.T, dir string) (out []string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))

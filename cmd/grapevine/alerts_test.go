@@ -6,7 +6,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// TestEveryAlertNamesACommandThatTellsMore parses the commands like the program does.
+// TestEveryAlertNamesAValidCommand parses the commands as the program does.
 func TestEveryAlertNamesACommandThatTellsMore(t *testing.T) {
 	t.Parallel()
 	var file struct {

@@ -99,7 +99,7 @@ func (v *backupVerb) Run(c *console) error {
 	return c.summarize(v.File, summary)
 }
 
-// depotOf returns where a backup is kept, and its name there.
+// storageOf returns the storage that holds a backup, and the backup's name in it.
 func depotOf(file string) (archive.Depot, string, error) {
 	at, err := archive.ParseLocation(file)
 	if err != nil {
@@ -122,7 +122,7 @@ func depotOf(file string) (archive.Depot, string, error) {
 	return kept, name, nil
 }
 
-// unkept adds advice to an error of a place where backups are kept.
+// withStorageAdvice adds advice to an error from backup storage.
 func unkept(err error) error {
 	do := "choose a file in a writable directory, on a disk with free space"
 	if !errors.As(err, new(*fs.PathError)) {
@@ -131,7 +131,7 @@ func unkept(err error) error {
 	return &hinted{err, do}
 }
 
-// piped is the name of standard input and output.
+// stdioName is the file name that stands for standard input or output.
 const piped = "-"
 
 // pipe writes a file to standard output.
@@ -146,7 +146,7 @@ func (c *console) pipe(f *os.File) error {
 	return nil
 }
 
-// newTemporary makes a file that lasts until it is closed.
+// newTemporary creates a temporary file that exists until it is closed.
 func newTemporary() (*os.File, error) {
 	f, err := os.CreateTemp("", "grapevine-backup-*")
 	if err != nil {
@@ -156,8 +156,8 @@ func newTemporary() (*os.File, error) {
 	return f, nil
 }
 
-// openBackup opens a file, or a copy of what cannot be read twice: standard input, and what
-// is in a bucket.
+// openBackup opens a backup file. Sources that cannot be read twice (standard input and objects in
+// a bucket) are copied first.
 func openBackup(c *console, name string) (*os.File, error) {
 	var in io.ReadCloser = os.Stdin
 	if strings.Contains(name, "://") {
@@ -190,7 +190,7 @@ func openBackup(c *console, name string) (*os.File, error) {
 	return f, nil
 }
 
-// unmade adds advice to the error of a failed backup.
+// withBackupAdvice adds advice to the error of a failed backup.
 func (c *console) unmade(err error) error {
 	if errors.As(err, new(*fs.PathError)) || errors.Is(err, archive.ErrWriting) {
 		return unkept(err)
@@ -227,8 +227,8 @@ func (v *verifyVerb) Run(c *console) error {
 	return c.summarize(v.File, summary)
 }
 
-// unfit adds advice if err means that the file is not a usable backup. It returns other
-// errors unchanged.
+// withInvalidBackupAdvice adds advice if err means that the file is not a usable backup. It returns
+// other errors unchanged.
 func unfit(file string, err error) error {
 	switch {
 	case errors.Is(err, archive.ErrDamaged):
@@ -250,9 +250,9 @@ type backupReport struct {
 	Partitions int       `json:"partitions"`
 	Of         int       `json:"of"`
 	Rows       int64     `json:"rows"`
-	Files      bool      `json:"files"`             // it has the content of files
+	Files      bool      `json:"files"`             // the backup includes file contents
 	Blocks     int64     `json:"blocks"`            // of files
-	Lacking    int64     `json:"lacking,omitempty"` // blocks that no node could give
+	Lacking    int64     `json:"lacking,omitempty"` // blocks that no node could supply
 	Bytes      int64     `json:"bytes"`
 	Digest     string    `json:"digest"`
 }
@@ -277,7 +277,7 @@ func (c *console) summarize(file string, s archive.Summary) error {
 	return nil
 }
 
-// content says what a backup has of the content of files.
+// content describes the file contents that a backup includes.
 func (r backupReport) content() string {
 	if !r.Files {
 		return "without file contents"

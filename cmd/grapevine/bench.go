@@ -83,7 +83,7 @@ type bench struct {
 
 	mu     sync.Mutex
 	posts  []string
-	passed map[string]int // requests by kind that another node answered than the first one tried
+	passed map[string]int // by kind: requests served by a node other than the first one tried
 }
 
 // benchWait is the timeout for one node's answer.
@@ -93,11 +93,11 @@ func newBench(c *console) *bench {
 	return &bench{c: c, nodes: &loadgen.Nodes{Wait: benchWait}, tally: loadgen.NewTally(), passed: map[string]int{}}
 }
 
-// benched is a test account.
+// benchAccount is a test account.
 type benched struct{ id, token, session string }
 
-// prepare finds the nodes that are ready, with a client that they tell of that, and creates
-// n accounts that follow one another and have a post each.
+// prepare uses the given client, which must be able to read readiness, to find the ready nodes. It
+// then creates n accounts that follow one another and have one post each.
 func (b *bench) prepare(asking *client.Client, n int) error {
 	nodes, err := everyone(b.c.ctx, asking, leastWait, func(ctx context.Context, c *client.Client) (client.Health, error) { return c.Health(ctx) },
 		func(h client.Health) string { return h.Node })
@@ -133,7 +133,7 @@ func (b *bench) prepare(asking *client.Client, n int) error {
 			return err
 		}
 	}
-	for i := range b.accounts { // so that each sees these writes on any node
+	for i := range b.accounts { // so that each account sees these writes on any node
 		b.accounts[i].session = b.c.client.Session()
 	}
 	return nil
@@ -153,16 +153,16 @@ func (b *bench) post() func(context.Context, *client.Client) error {
 	}
 }
 
-// ask sends a request of an account to one node after another until one accepts it, and
-// returns the number of nodes that turned it away. This can create a post twice. An
-// idempotency key would prevent that, but it adds a second write to what is measured.
+// send tries an account's request on one node after another until one accepts it, and returns the
+// number of nodes that rejected it. This can create a post twice. An idempotency key would prevent
+// that, but would add a second write to the measurement.
 func (b *bench) ask(ctx context.Context, a benched, request func(context.Context, *client.Client) error) (away int, err error) {
 	return b.nodes.Do(ctx, 0, func(ctx context.Context, c *client.Client) error {
 		return request(ctx, c.With(client.WithToken(a.token), client.WithSession(a.session)))
 	})
 }
 
-// request sends a random request. It returns an error only if that says when to retry.
+// request sends a random request. It returns an error only if the error says when to retry.
 func (b *bench) request(ctx context.Context, _, _ int) error {
 	what, request := b.some()
 	began := time.Now()
@@ -176,7 +176,7 @@ func (b *bench) request(ctx context.Context, _, _ int) error {
 	return nil
 }
 
-// some returns a random request of the mix, and its name in the report.
+// randomRequest picks a request from the mix, and returns it with its name in the report.
 func (b *bench) some() (what string, request func(context.Context, *client.Client) error) {
 	switch n := mrand.IntN(10); {
 	case n < 2:
@@ -200,7 +200,7 @@ func (b *bench) some() (what string, request func(context.Context, *client.Clien
 	}
 }
 
-// note records the outcome of a request and the number of nodes that turned it away.
+// record counts the outcome of a request and the number of nodes that rejected it.
 func (b *bench) note(what string, took time.Duration, away int, err error) {
 	if err != nil {
 		b.tally.Failed(what, reason(err))
@@ -224,7 +224,7 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// end deletes the accounts unless keep is set, even if the bench has failed.
+// cleanUp deletes the accounts unless keep is set, even if the benchmark has failed.
 func (b *bench) end(keep bool) {
 	if keep {
 		return
@@ -251,7 +251,7 @@ type benchReport struct {
 type benchLine struct {
 	What   string  `json:"what"`
 	Done   int     `json:"done"`
-	Passed int     `json:"elsewhere"` // of those, answered by another node than the first one tried
+	Passed int     `json:"elsewhere"` // of those, served by a node other than the first one tried
 	Failed int     `json:"failed"`
 	PerS   float64 `json:"per_s"`
 	P50    float64 `json:"p50_ms"`

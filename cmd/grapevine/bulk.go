@@ -72,7 +72,7 @@ func (v *bulkVerb) Run(c *console) error {
 	return nil
 }
 
-// wrong says what is wrong with a line, and in which member.
+// describeLineError describes the error in a line, and names the field.
 func wrong(l social.BulkLine) string {
 	if l.Field == "" {
 		return l.Detail

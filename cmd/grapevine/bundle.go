@@ -23,8 +23,8 @@ type bundle struct {
 	at  time.Time
 }
 
-// writeBundle writes the findings and the data behind them to a new file, without secrets
-// and data of users.
+// writeBundle writes the findings and the data behind them to a new file, without secrets or user
+// data.
 func writeBundle(c *console, path string, x examination, d diagnosis) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -32,7 +32,7 @@ func writeBundle(c *console, path string, x examination, d diagnosis) (err error
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(path) // half a bundle is of no use
+			_ = os.Remove(path) // a partial bundle is useless
 		}
 	}()
 	packed := gzip.NewWriter(f)
@@ -117,7 +117,7 @@ func (b bundle) file(name string, content []byte) error {
 	return err
 }
 
-// metricsOf returns the metrics of a node, which it gives only over its own API.
+// metricsOf fetches a node's metrics, which are only available from its own API.
 func metricsOf(c *console, m client.Member) (figures []byte, err error) {
 	err = speak(c.ctx, c.client, m, leastWait, func(ctx context.Context, to *client.Client) (string, error) {
 		h, err := to.Health(ctx)

@@ -165,7 +165,7 @@ func (v *describeVerb) change(c *console, as *client.Client) error {
 	return err
 }
 
-// filterVerb adds a filter that does what the verb is called.
+// filterVerb adds a filter whose action is the name of the verb.
 type filterVerb struct {
 	staff  `embed:""`
 	Phrase string `arg:"" help:"Words, a #hashtag, a domain or a URL."`

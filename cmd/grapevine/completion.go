@@ -35,12 +35,12 @@ func (v *completionVerb) Run(c *console, k *kong.Context) error {
 	}
 }
 
-// spot is a position on the command line, with the words that can follow.
+// position is a point on the command line, with the words that can follow it.
 type spot struct {
 	path  string // the verbs before it, each preceded by a space
 	verbs []word
 	flags []word
-	files bool // an argument can follow that may be a file
+	files bool // the next argument may be a file
 }
 
 // word is a verb, a flag or the value of an argument.
@@ -51,7 +51,7 @@ type word struct {
 	value      bool     // the flag needs a value
 }
 
-// vocabulary returns the spots of a node of the grammar and of all nodes below it.
+// positionsOf returns the positions of a grammar node and of all its descendants.
 func vocabulary(n *kong.Node, path string) []spot {
 	here := spot{path: path}
 	var below []spot
@@ -85,7 +85,7 @@ func vocabulary(n *kong.Node, path string) []spot {
 	return append([]spot{here}, below...)
 }
 
-// texts joins the texts of words with spaces.
+// joinWords joins the words' texts with spaces.
 func texts(lists ...[]word) string {
 	var out []string
 	for _, list := range lists {

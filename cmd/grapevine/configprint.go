@@ -61,8 +61,8 @@ func (v *configPrintVerb) Run(c *console, called *kong.Context) error {
 	return nil
 }
 
-// previews reports whether the command line has settings to try out, besides those with which all
-// commands find a node and its secret.
+// hasSettingFlags reports whether the command line has settings to preview. It ignores the flags
+// that all commands use to find a node and its secret.
 func previews(called *kong.Context) bool {
 	return slices.ContainsFunc(called.Path, func(p *kong.Path) bool {
 		return p.Flag != nil && slices.Contains(called.Selected().Flags, p.Flag) && p.Flag.Name != "data" && p.Flag.Name != "secret-file"

@@ -16,8 +16,8 @@ type destructive struct {
 	Yes bool `short:"y" help:"Do not ask for confirmation. The question is asked only in a terminal."`
 }
 
-// answersOf returns from where to read the answers to questions that are printed to errs, or nil
-// if nobody would see and answer them.
+// promptInput returns the reader for answers to prompts printed to errs, or nil if no user could
+// see and answer them.
 func answersOf(in *os.File, errs io.Writer) io.Reader {
 	if term.IsTerminal(int(in.Fd())) && isTerminal(errs) {
 		return in
@@ -25,12 +25,12 @@ func answersOf(in *os.File, errs io.Writer) io.Reader {
 	return nil
 }
 
-// confirm says on standard error what is about to be done, and through which node. In a terminal
-// it asks, and fails unless the answer is yes. The format starts with a verb.
+// confirm prints to standard error what is about to be done, and through which node. In a terminal
+// it prompts, and fails unless the answer is yes. The format starts with a verb.
 func (d destructive) confirm(c *console, format string, args ...any) error {
 	about := fmt.Sprintf("About to %s, through %s.", fmt.Sprintf(format, args...), c.client.Base())
 	if d.Yes || c.answers == nil {
-		if !c.json { // there the result names the target
+		if !c.json { // JSON output names the target itself
 			fmt.Fprintln(c.err, about)
 		}
 		return nil

@@ -37,8 +37,8 @@ func contextsPath() (string, error) {
 	return filepath.Join(dir, "grapevine", "contexts.json"), nil
 }
 
-// loadContexts reads the contexts file. There are no contexts if the file does not exist, or
-// if the user has no configuration directory or may not read it, such as a service.
+// loadContexts reads the contexts file. There are no contexts if the file does not exist, or if the
+// user (a service, for example) has no readable configuration directory.
 func loadContexts() (contexts, error) {
 	all := contexts{Known: map[string]target{}}
 	path, err := contextsPath()
@@ -46,7 +46,7 @@ func loadContexts() (contexts, error) {
 		return all, nil
 	}
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR) { // the home of a service may be /dev/null
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.ENOTDIR) { // a service's home directory may be /dev/null
 		return all, nil
 	}
 	if err == nil {
@@ -103,15 +103,15 @@ func (all contexts) find(name string) (target, error) {
 	return found, nil
 }
 
-// defaultNode is the node to ask if neither a flag nor a context names one.
+// defaultNode is the node to query if neither a flag nor a context names one.
 const defaultNode = "http://127.0.0.1:7400"
 
-// defaultAdmin is the --admin to try for defaultNode if that does not say which it has.
+// defaultAdmin is the --admin address to try if defaultNode does not report its own.
 const defaultAdmin = "http://127.0.0.1:7403"
 
-// chosen returns the cluster to ask: that of --node, else that of --context, else the
-// current context, else defaultNode. It does not read the contexts file if --node is
-// given without --context.
+// resolveTarget returns the cluster to query. In order of precedence it uses --node, --context, the
+// current context and defaultNode. It does not read the contexts file if --node is given without
+// --context.
 func chosen(given target, context string) (target, error) {
 	if given.Node != "" && context == "" {
 		return given, nil
@@ -258,7 +258,7 @@ func (v *contextRemoveVerb) Run(c *console) error {
 	return c.keep(all, "context "+v.Name+" is removed")
 }
 
-// keep saves the contexts and prints what has changed.
+// saveContexts saves the contexts and prints what has changed.
 func (c *console) keep(all contexts, what string) error {
 	if err := all.save(); err != nil {
 		return err

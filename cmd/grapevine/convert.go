@@ -11,16 +11,16 @@ import (
 	"grapevine/services/media/pictures"
 )
 
-// convertVerb is the converter that a node starts for a picture: see pictures.New.
+// convertVerb is the subprocess that a node starts to convert an image; see pictures.New.
 type convertVerb struct {
 	Type   string `arg:"" enum:"image/heic,image/avif"`
 	Memory uint64 `arg:"" help:"Memory limit in bytes."`
 }
 
 func (v *convertVerb) Run(c *console) error {
-	// Where a system does not take these, the time that the node allows is the only bound.
+	// If the system ignores these settings, the node's timeout is the only limit.
 	_ = syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: v.Memory, Max: v.Memory})
-	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0) // if memory runs out, end this and not the node
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0) // if memory runs out, kill this process rather than the node
 	debug.SetGCPercent(20)
 	decode := heic.Decode
 	if v.Type == pictures.AVIF {

@@ -11,8 +11,8 @@ import (
 	"grapevine/node/client"
 )
 
-// Each file is a white picture twice as wide as high, red in its upper left quarter, with the word
-// Secret in its metadata. Those that are turned lie on their side, and have a colour profile.
+// Each file is a white image twice as wide as it is high, with a red upper left quarter and the
+// word Secret in its metadata. The rotated ones are stored sideways and have a colour profile.
 func TestPicturesOfPhonesComeOutUprightAndWithoutMetadata(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts processes")
@@ -61,9 +61,9 @@ func TestPicturesOfPhonesComeOutUprightAndWithoutMetadata(t *testing.T) {
 		}
 	}
 
-	// Each of these is (200, 90, 60) on the left and (30, 160, 70) on the right. In its upper half,
-	// alpha.heic is transparent; striped.heic has a brighter second row. limited.heic and deep.heic,
-	// which has 10 bits, are BT.709 in the range of video.
+	// Each of these is (200, 90, 60) on the left and (30, 160, 70) on the right. The upper half of
+	// alpha.heic is transparent, and striped.heic has a brighter second row. limited.heic and the
+	// 10-bit deep.heic use BT.709 with the limited (video) range.
 	for _, name := range []string{"striped.heic", "alpha.heic", "narrow.heic", "limited.heic", "deep.heic", "cropped.avif"} {
 		file, err := os.ReadFile("testdata/pictures/" + name)
 		if err != nil {

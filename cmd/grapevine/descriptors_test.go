@@ -33,7 +33,7 @@ func TestMoreClientsThanFileDescriptorsAreAllServed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range clients { // these ask once, and stay
+	for range clients { // these send one request and stay connected
 		conn, err := net.Dial("tcp", addr)
 		if err != nil {
 			t.Fatal(err)

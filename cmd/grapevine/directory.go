@@ -17,15 +17,16 @@ import (
 	"grapevine/node/config"
 )
 
-// directed is a verb that takes --data to name a node. All verbs that embed operator are.
+// dataDirVerb is a verb that accepts --data to select a node. Every verb that embeds operator
+// implements it.
 type directed interface {
-	// direct points c at the node of --data, or fails.
+	// useDataDir points c at the node that --data selects, or fails.
 	direct(c *console, exactly bool) error
-	// onOneNode reports whether the result depends on which node of the cluster is asked.
+	// onOneNode reports whether the result depends on which node is queried.
 	onOneNode() bool
 }
 
-// direct applies --data for the verb that was called.
+// useDataDir applies --data for the selected verb.
 func direct(c *console, called *kong.Context) error {
 	if verb, ok := called.Selected().Target.Addr().Interface().(directed); ok {
 		return verb.direct(c, verb.onOneNode())
@@ -35,9 +36,9 @@ func direct(c *console, called *kong.Context) error {
 
 func (operator) onOneNode() bool { return false }
 
-// direct implements directed. The node is found through its record, unless --node or --context
-// names one. Either way, the node that answers must be that of the directory or, unless exactly is
-// set, another member of its cluster.
+// useDataDir implements dataDirVerb. It finds the node through its record, unless --node or
+// --context names one. Either way, the node that responds must own the directory or, unless exactly
+// is set, be another member of the same cluster.
 func (o operator) direct(c *console, exactly bool) error {
 	if o.Data == "" {
 		return nil
@@ -71,13 +72,13 @@ func (o operator) direct(c *console, exactly bool) error {
 // withoutData is the advice for a command that cannot use --data.
 const withoutData = "replace --data (or GRAPEVINE_DATA) with --node URL and --secret-file FILE"
 
-// unreadable adds advice to an error of reading a data directory.
+// withDataDirAdvice adds advice to an error from reading a data directory.
 func unreadable(err error) error {
 	return &hinted{err, "check the path and run this as the user that the node runs as, or " + withoutData}
 }
 
-// verify fails unless the asked node has this id or, unless exactly is set, is in one cluster
-// with the node that has.
+// verify fails unless the queried node has this id or, if exactly is not set, is in the same
+// cluster as the node with this id.
 func (o operator) verify(c *console, id string, exactly bool) error {
 	const foreign = "belongs to another cluster"
 	ctx, cancel := context.WithTimeout(c.ctx, leastWait)
@@ -103,7 +104,7 @@ func (o operator) verify(c *console, id string, exactly bool) error {
 	return nil
 }
 
-// mismatch returns the error for an asked node that is not the one of --data.
+// mismatch returns the error for a queried node that is not the one that --data selects.
 func (o operator) mismatch(c *console, id, what string) error {
 	do := "add --node URL with the address of the directory's node"
 	if c.named {
@@ -122,8 +123,8 @@ func selfOf(members []client.Member) client.Member {
 	return client.Member{}
 }
 
-// findSecret reads the secret from a file if one is named, and else from where the node of the
-// directory has it.
+// findSecret reads the secret from file if that is set, and otherwise from the secret file of the
+// node in the data directory.
 func findSecret(file, data string) (config.Secret, error) {
 	if file == "" {
 		file = secretFileOf(data)

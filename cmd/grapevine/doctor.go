@@ -67,7 +67,7 @@ func (v *doctorVerb) Run(c *console) error {
 	return err
 }
 
-// examination has what the nodes report of themselves.
+// examination holds the nodes' reports, which are the input of the checks.
 type examination struct {
 	overview client.Overview
 	links    []answer[client.Links] // nil without the operator token
@@ -104,13 +104,13 @@ type diagnosis struct {
 	Well     bool        `json:"well"`
 	Cluster  string      `json:"cluster"`
 	Findings []diagnosed `json:"findings"`
-	Checks   []string    `json:"checks"`        // those that found nothing
+	Checks   []string    `json:"checks"`        // checks that found nothing
 	Unlooked []string    `json:"not_looked_at"` // checks skipped without the operator token
-	Unseen   []string    `json:"not_seen"`      // nodes of which nothing was checked, since they do not answer
+	Unseen   []string    `json:"not_seen"`      // nodes that were not checked because they do not respond
 	Bundle   string      `json:"bundle,omitempty"`
 }
 
-// diagnosed is a finding, with the check that made it.
+// checkFinding is a finding with the name of the check that produced it.
 type diagnosed struct {
 	Check string `json:"check"`
 	client.Finding
@@ -124,8 +124,7 @@ type check struct {
 	measured bool
 }
 
-// checks returns all checks but that of the status, those for the most harmful problems
-// first.
+// checks returns all checks except the status check, most harmful problems first.
 func checks() []check {
 	return []check{
 		{"disks: space", examination.fullDisks, false},
@@ -167,7 +166,7 @@ func (x examination) diagnose() diagnosis {
 	return d
 }
 
-// note adds the result of a check.
+// add records the result of a check.
 func (d *diagnosis) note(check string, found []client.Finding) {
 	for _, f := range found {
 		f.Severity = cmp.Or(f.Severity, client.HealthDegraded)
@@ -209,13 +208,13 @@ func (d diagnosis) print(c *console) {
 // Thresholds of the checks.
 const (
 	littleFree   = 2 << 30         // bytes: below 256 MiB a node accepts no writes
-	betweenLooks = 3 * time.Second // long enough for two syncs of a second each, whenever the first began
+	betweenLooks = 3 * time.Second // long enough for two one-second syncs, whenever the first began
 	slowSync     = 0.1             // seconds
-	enoughSlow   = 2               // slow syncs: one may be an accident
-	slowShare    = 0.01            // of the syncs
+	enoughSlow   = 2               // a single slow sync may be a fluke
+	slowShare    = 0.01            // fraction of all syncs
 	skewed       = 500.0           // milliseconds ahead of the median
-	refusedAhead = 60_000.0        // milliseconds: the bound of hybrid clocks (crdt/hlc)
-	farAway      = 250.0           // milliseconds of round trip
+	refusedAhead = 60_000.0        // milliseconds: the limit of hybrid clocks (crdt/hlc)
+	farAway      = 250.0           // round-trip time in milliseconds
 	manyWaiting  = 10_000          // changes
 	manyUnacked  = 64 << 20        // bytes
 	muchLogged   = 1_000_000       // writes
@@ -240,7 +239,7 @@ func (x examination) slowDisks() (found []client.Finding) {
 	for _, a := range x.loads {
 		i := slices.IndexFunc(x.earlier, func(b answer[client.Load]) bool { return b.member.ID == a.member.ID && b.err == nil })
 		if a.err != nil || i < 0 || x.earlier[i].said.UptimeSeconds > a.said.UptimeSeconds {
-			continue // it did not answer twice, or was restarted in between
+			continue // it did not respond both times, or restarted in between
 		}
 		before := x.earlier[i].said
 		syncs := a.said.Disk.Syncs - before.Disk.Syncs
@@ -255,8 +254,8 @@ func (x examination) slowDisks() (found []client.Finding) {
 	return found
 }
 
-// quicker returns the count of a cumulative histogram at its first bound of at least
-// seconds, or infinity if all bounds are lower.
+// countUpTo returns the count of a cumulative histogram at its first bound of at least seconds, or
+// infinity if all bounds are lower.
 func quicker(seconds float64, buckets []client.Bucket) float64 {
 	i := slices.IndexFunc(buckets, func(b client.Bucket) bool { return b.Seconds >= seconds })
 	if i < 0 {
@@ -285,7 +284,7 @@ func (x examination) clocks() (found []client.Finding) {
 	return found
 }
 
-// apart formats the difference between two clocks.
+// formatSkew formats the difference between two clocks.
 func apart(millis float64) string {
 	return time.Duration(math.Abs(millis) * float64(time.Millisecond)).Round(time.Millisecond).String()
 }
@@ -437,8 +436,8 @@ func (x examination) stuck() (found []client.Finding) {
 	return found
 }
 
-// unevenness is a setting that all nodes should have in common, and the consequence if
-// only some have it.
+// sharedSetting is a setting that all nodes should have in common, with the consequence if only
+// some have it.
 type unevenness struct{ setting, comes string }
 
 func unevennesses() []unevenness {
@@ -456,7 +455,7 @@ func unevennesses() []unevenness {
 	}
 }
 
-// uneven finds settings that only some nodes have. It ignores nodes that do not report
+// mismatchedSettings finds settings that only some nodes have. It ignores nodes that do not report
 // their settings.
 func (x examination) uneven() (found []client.Finding) {
 	for _, u := range unevennesses() {

@@ -7,7 +7,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// foldEnums makes all flags and arguments that are one of a few words take these in any case.
+// foldEnums makes all enum flags and arguments case-insensitive.
 func foldEnums(k *kong.Kong) error {
 	return kong.Visit(k.Model, func(node kong.Visitable, next kong.Next) error {
 		if v, ok := node.(*kong.Value); ok && v.Enum != "" {

@@ -19,20 +19,20 @@ type answer[T any] struct {
 	err    error
 }
 
-// maxAsked limits the number of nodes that are queried at the same time.
+// maxConcurrentQueries is the maximum number of nodes that are queried at the same time.
 const maxAsked = 16
 
-// errHidden means that a node's API listens on the loopback interface of another machine,
-// as it does by default.
+// errLoopbackOnly means that a node's API listens on the loopback interface of another machine, as
+// it does by default.
 var errHidden = errors.New("its API listens only on its own loopback address")
 
-// errUnmet means that the asked node does not know a node's addresses, because it has had
-// no contact with that node since it started.
+// errUnknownAddress means that the queried node does not know another node's addresses, because it
+// has had no contact with that node since it started.
 var errUnmet = errors.New("the queried node has not seen it since starting")
 
-// everyone sends a question to the node of c and to all members of the ring that it
-// knows. The answers are sorted by node id. The function named returns the id of the node
-// that sent a reply, since an address may lead to another node.
+// queryAll sends a request to c's node and to all ring members that it knows. The answers are
+// sorted by node id. The function named returns the id of the node that sent a reply, since an
+// address may lead to a different node.
 func everyone[T any](ctx context.Context, c *client.Client, wait time.Duration,
 	question func(context.Context, *client.Client) (T, error), named func(T) string,
 ) ([]answer[T], error) {
@@ -65,8 +65,8 @@ func everyone[T any](ctx context.Context, c *client.Client, wait time.Duration,
 	return out, nil
 }
 
-// speak calls ask with a client of member m. The function ask returns the id of the node
-// that answered; speak fails if that is not m.
+// queryMember calls ask with a client for member m. The function ask returns the id of the node
+// that responded; queryMember fails if that is not m.
 func speak(ctx context.Context, c *client.Client, m client.Member, wait time.Duration, ask func(context.Context, *client.Client) (string, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()

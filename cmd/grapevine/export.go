@@ -88,7 +88,7 @@ func (v *exportVerb) Run(c *console) error {
 type exportReport struct {
 	Dir        string `json:"dir"`
 	Partitions int    `json:"partitions"`
-	Written    int    `json:"written"` // of these, by this run
+	Written    int    `json:"written"` // of these, written by this run
 	Rows       int64  `json:"rows"`
 }
 

@@ -25,7 +25,7 @@ the most used hashtags and languages. Deleted data is not counted.
 The nodes compute the figures in the background. The first run can take a while in a large cluster.`
 }
 
-// recount is the pause before nodes that are still counting are asked again.
+// recountDelay is the delay before nodes that are still counting are queried again.
 const recount = time.Second
 
 func (v *insightsVerb) Run(c *console) error {

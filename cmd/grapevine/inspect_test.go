@@ -54,7 +54,7 @@ func TestTopKeepsItsColumnsNarrowWhenANodeDoesNotAnswer(t *testing.T) {
 	}
 }
 
-// meshed returns the measurements of three nodes with healthy links and clocks.
+// healthyLinks returns the measurements of three nodes with healthy links and clocks.
 func meshed() []answer[client.Links] {
 	ids := []string{"node-a", "node-b", "node-c"}
 	var out []answer[client.Links]

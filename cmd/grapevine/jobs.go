@@ -91,7 +91,7 @@ func (v *listJobsVerb) Run(c *console) error {
 	return c.show(all, t)
 }
 
-// relevantTime returns until when a job waits or is leased, or when it ended.
+// relevantTime returns when a job's delay or lease ends, or when the job finished.
 func relevantTime(j social.Job) time.Time {
 	for _, at := range []*time.Time{j.FinishedAt, j.LeasedUntil, j.RunAt} {
 		if at != nil {
@@ -238,7 +238,7 @@ func (v *resumeVerb) Run(c *console) error {
 	return c.say(map[string]string{"resumed": v.Queue}, "workers get jobs again")
 }
 
-// jobAsked adds advice to the error of a request about jobs.
+// withJobAdvice adds advice to the error of a request about jobs.
 func jobAsked(c *console, err error) error {
 	var p *client.Problem
 	if errors.As(err, &p) && p.Status == http.StatusNotFound {

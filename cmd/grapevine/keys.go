@@ -101,7 +101,7 @@ func (v *revokeKeyVerb) Run(c *console) error {
 	return c.say(map[string]string{"revoked": v.AccessKey}, "key revoked")
 }
 
-// keyAsked adds advice to the error of a request about access keys.
+// withKeyAdvice adds advice to the error of a request about access keys.
 func keyAsked(c *console, err error) error {
 	var p *client.Problem
 	if errors.As(err, &p) && (p.Status == http.StatusNotFound || p.Status == http.StatusConflict) {

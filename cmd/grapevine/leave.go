@@ -76,7 +76,7 @@ func (v *leaveVerb) Run(c *console) error {
 	return nil
 }
 
-// nameAndID names a member so that it cannot be mistaken for another.
+// nameAndID returns an unambiguous name for a member.
 func nameAndID(m client.Member) string {
 	if m.Name == "" {
 		return short(m.ID)
@@ -84,22 +84,22 @@ func nameAndID(m client.Member) string {
 	return fmt.Sprintf("%s (%s)", m.Name, short(m.ID))
 }
 
-// departing watches a node that leaves: through its own API while it runs, and through
-// those of the others once it has ended.
+// leaveWatcher watches a leaving node: through its own API while it runs, and through the other
+// nodes once it has exited.
 type departing struct {
 	c       *console
 	node    string
-	clients []*client.Client // the leaving node's first
+	clients []*client.Client // the leaving node's client comes first
 	names   health.Names
 	grace   time.Duration // how long the others may take to learn that it has left
-	ended   time.Time     // when it first did not answer; zero while it does
+	ended   time.Time     // when it stopped responding; zero while it responds
 	said    string
 }
 
-// endedGrace is ample for a membership change to spread.
+// exitGrace is ample time for a membership change to spread.
 const endedGrace = 10 * time.Second
 
-// clientsOf returns clients of the asked node, which is the first, and of the others.
+// clientsOf returns clients for all members, the queried node first.
 func clientsOf(asked *client.Client, members []client.Member) []*client.Client {
 	out := []*client.Client{asked}
 	for _, m := range members {
@@ -129,8 +129,7 @@ func (d *departing) wait(ctx context.Context) error {
 	}
 }
 
-// look prints the progress of the node, and reports whether it has ended and left the
-// ring.
+// check prints the node's progress, and reports whether it has exited and left the ring.
 func (d *departing) look(ctx context.Context) (gone bool, err error) {
 	h, err := d.clients[0].Health(ctx)
 	switch {
@@ -180,7 +179,7 @@ func (d *departing) askOthers(ctx context.Context) string {
 	return ""
 }
 
-// say prints progress if it has changed.
+// printProgress prints the progress if it has changed.
 func (d *departing) say(text string) {
 	if text != d.said {
 		fmt.Fprintln(d.c.err, text)
@@ -188,7 +187,7 @@ func (d *departing) say(text string) {
 	}
 }
 
-// progress describes how far the leaving node is, and what holds it up.
+// progress describes how far the leaving node has got, and what it is waiting for.
 func (d *departing) progress(h client.Health) string {
 	switch h.RingState {
 	case "leaving":
@@ -227,7 +226,7 @@ func (v *forgetVerb) Run(c *console) error {
 	if err != nil {
 		return err
 	}
-	c.client = asked // it may be told more names
+	c.client = asked // the operator may see more node names
 	members, err := asked.Members(c.ctx)
 	if err != nil {
 		return c.asked(err)

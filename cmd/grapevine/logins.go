@@ -9,18 +9,18 @@ import (
 	"grapevine/services/social"
 )
 
-// logInVerbs show and end the log-ins of one account.
+// logInVerbs list and revoke the logins of one account.
 type logInVerbs struct {
 	List logInsVerb   `cmd:"" default:"withargs" help:"List the account's logins, newest first."`
 	End  endLogInVerb `cmd:"" help:"Revoke a login."`
 }
 
-// owner has the flag that names the token of an account.
+// owner has the flag for an account's token.
 type owner struct {
 	AccountToken string `placeholder:"TOKEN" help:"A login token, from POST /v1/sessions. Prefer the environment variable, because other users of this machine can see flags."`
 }
 
-// within returns a console whose requests act for the account.
+// withToken returns a console whose requests are authenticated as the account.
 func (o owner) within(c *console) (*console, error) {
 	if o.AccountToken == "" {
 		return nil, usage{errors.New("this needs an account's token: log in with POST /v1/sessions, and set GRAPEVINE_ACCOUNT_TOKEN")}
@@ -103,7 +103,7 @@ func (v *endLogInVerb) Run(c *console) error {
 	return c.say(map[string]string{"ended": v.ID}, "login revoked")
 }
 
-// askedOf adds advice to the error of a request for an account.
+// withAccountAdvice adds advice to the error of a request made as an account.
 func askedOf(c *console, err error) error {
 	var p *client.Problem
 	switch {

@@ -9,9 +9,8 @@ import (
 	"grapevine/node/ops/health"
 )
 
-// look has the asked node gather the reports of all nodes over the links between them,
-// since the API of each may listen on the loopback of its own machine. An operator sees
-// more.
+// fetchOverview has the queried node collect the reports of all nodes over the peer links, since
+// each node's API may listen only on its own loopback interface. The operator gets more detail.
 func look(c *console, wait time.Duration, operates bool) (client.Overview, error) {
 	ctx, cancel := context.WithTimeout(c.ctx, wait)
 	defer cancel()
@@ -21,7 +20,7 @@ func look(c *console, wait time.Duration, operates bool) (client.Overview, error
 	return c.client.Status(ctx)
 }
 
-// reportsOf returns the input of health.Of, as far as an overview has it.
+// reportsOf converts an overview to the input of health.Of, as far as the overview has the data.
 func reportsOf(o client.Overview) health.Reports {
 	s := health.Reports{Ring: o.Ring}
 	for _, r := range o.Nodes {
@@ -30,7 +29,7 @@ func reportsOf(o client.Overview) health.Reports {
 	return s
 }
 
-// told returns a part of the report of each member of the ring.
+// reportParts extracts one part from the report of each ring member.
 func told[T any](o client.Overview, part func(client.NodeReport) *T) (out []answer[T]) {
 	for _, r := range o.Nodes {
 		if !health.Counts(r.Member) && !r.Member.Self {

@@ -32,7 +32,7 @@ func impostor(t *testing.T) *httptest.Server {
 	return s
 }
 
-// reach asks a member for its health, over its own API.
+// reach requests a member's health through its own API.
 func reach(t *testing.T, c *client.Client, m client.Member) error {
 	t.Helper()
 	return speak(t.Context(), c, m, time.Minute, func(ctx context.Context, to *client.Client) (string, error) {

@@ -1,6 +1,6 @@
-// Command grapevine runs the nodes of a masterless social backend and inspects their
-// cluster. It exits with 0 on success, 1 on failure and 2 on wrong usage; an error ends
-// with what to do next.
+// Command grapevine runs the nodes of a masterless social backend and inspects their cluster. It
+// exits with 0 on success, 1 on failure and 2 on a usage error. Error messages end with advice on
+// what to do next.
 package main
 
 import (
@@ -70,20 +70,20 @@ type grammar struct {
 	Convert    convertVerb      `cmd:"" name:"convert-picture" hidden:"" help:"Convert an image for a node."`
 }
 
-// console holds what the verbs share: the cluster to ask, and how to print.
+// console holds what the verbs share: the cluster to query, and the output settings.
 type console struct {
 	ctx     context.Context
 	client  *client.Client
-	given   target // by flags and environment
-	named   bool   // --node or --context says which node to ask
+	given   target // from flags and the environment
+	named   bool   // --node or --context selects the node
 	asking  string // the flags that selected this cluster, each preceded by a space
-	secret  string // the secret file of the context or the environment, "" for none
+	secret  string // the secret file from the context or the environment, "" for none
 	json    bool
 	colour  bool
 	out     io.Writer
 	err     io.Writer
-	answers io.Reader         // to questions; nil without a terminal
-	names   map[string]string // of the nodes by id; nil before they are first needed
+	answers io.Reader         // input for prompts; nil without a terminal
+	names   map[string]string // node names by id; nil until first needed
 }
 
 // hinted is an error with advice on what to do about it.
@@ -97,7 +97,7 @@ func (h *hinted) Unwrap() error { return h.error }
 // usage is an error in how the command was called.
 type usage struct{ error }
 
-// Parts of the errors of net/http if only one side uses TLS.
+// Substrings of the errors that net/http returns if only one side uses TLS.
 const (
 	inClear   = "server gave HTTP response to HTTPS client"
 	encrypted = "Client sent an HTTP request to an HTTPS server"
@@ -186,7 +186,7 @@ func newConsole(g grammar, out, errs io.Writer) (*console, error) {
 	}, nil
 }
 
-// naming returns the flags that select the cluster, each preceded by a space.
+// clusterFlags returns the flags that select the cluster, each preceded by a space.
 func (g grammar) naming() (flags string) {
 	for _, flag := range []struct{ name, value string }{{"context", g.Context}, {"node", g.Node}, {"ca", g.CA}} {
 		if flag.value != "" {
@@ -217,7 +217,7 @@ func report(w io.Writer, err error) int {
 	return exitFailed
 }
 
-// asked adds advice to the error of a request to the node.
+// withAdvice adds advice to the error of a request to the node.
 func (c *console) asked(err error) error {
 	if err == nil {
 		return nil

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(tidy{m}, map[string]func(){"grapevine": main})
 }
 
-// tidy removes the program after the tests.
+// cleanupRunner removes the built program after the tests.
 type tidy struct{ *testing.M }
 
 func (m tidy) Run() int {
@@ -35,9 +35,8 @@ func (m tidy) Run() int {
 	return m.M.Run()
 }
 
-// TestTheCommandDoesAsItsManualSays runs testdata/script/*.txt, which also serve as a
-// manual by example. GRAPEVINE_INSTALLED may name the program that they run instead of the
-// code that is tested.
+// TestTheCommandDoesAsItsManualSays runs testdata/script/*.txt, which also serve as a manual by
+// example. GRAPEVINE_INSTALLED may name an installed program to run instead of the code under test.
 func TestTheCommandDoesAsItsManualSays(t *testing.T) {
 	t.Parallel()
 	testscript.Run(t, testscript.Params{
@@ -66,7 +65,7 @@ func TestTheCommandDoesAsItsManualSays(t *testing.T) {
 	})
 }
 
-// patience is the timeout for anything that a script waits for.
+// waitTimeout is the timeout for anything that a script waits for.
 const patience = time.Minute
 
 // process is a node that a script has started.
@@ -179,7 +178,7 @@ func (p *process) stop() error {
 	return p.wait()
 }
 
-// wait waits for the end of the process.
+// wait waits for the process to exit.
 func (p *process) wait() error {
 	select {
 	case err := <-p.done:

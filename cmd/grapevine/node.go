@@ -28,7 +28,7 @@ type settings struct {
 
 func newSettings() settings { return settings{Given: kong.Plugins{config.Flags()}} }
 
-// load returns the configuration in effect, and all mistakes in it.
+// load returns the effective configuration, and all errors in it.
 func (s settings) load() (config.Config, error) {
 	return config.Load(s.Given[0], os.LookupEnv, s.File)
 }
@@ -77,14 +77,15 @@ func (v *nodeVerb) Run(c *console) error {
 	if path, err := exec.LookPath("ffmpeg"); err == nil {
 		cfg.FFmpeg = path
 	}
-	// A fifth of what the service or container may use is left for what is not Go's heap.
+	// A fifth of the service's or container's memory limit is reserved for memory outside the Go
+	// heap.
 	if _, err := memlimit.Set(memlimit.WithRatio(0.8)); err != nil {
 		log.Warn("could not detect the memory limit of this service or container; set GOMEMLIMIT to four fifths of it", "error", err)
 	}
 	n, err := node.New(ctx, cfg, log)
 	if errors.Is(err, node.ErrLeft) {
 		quiet()
-		fmt.Fprintf(c.err, "grapevine: %v\n", err) // no failure, after which a service would be started again and again
+		fmt.Fprintf(c.err, "grapevine: %v\n", err) // exit with 0, or a service manager would restart it forever
 		return nil
 	}
 	if errors.Is(err, node.ErrClusterTooOld) {
@@ -119,12 +120,12 @@ func (c *console) event(fields any) {
 	fmt.Fprintf(c.out, "%s\n", line)
 }
 
-// readySoon is the longest time that a healthy node needs to become ready.
+// readyTimeout is the longest time that a healthy node needs to become ready.
 const readySoon = 5 * time.Second
 
-// warnWhileUnready logs the likely causes, once, if the node is not ready after
-// readySoon. There is no other sign of a wrong secret, since nodes do not answer a node
-// that has another. The function quiet cancels the warning.
+// warnWhileUnready logs the likely causes, once, if the node is not ready after readyTimeout. This
+// is the only sign of a wrong secret, since nodes do not respond to a node with a different one.
+// The function quiet cancels the warning.
 func warnWhileUnready(log *slog.Logger, join []string) (quiet func() bool) {
 	return time.AfterFunc(readySoon, func() {
 		log.Warn("not serving yet. Unless it is catching up, check that one of the --join nodes is running, is reachable over TCP and UDP and has the same "+

@@ -42,15 +42,15 @@ func commandsOf(t *testing.T, page string) (commands []string) {
 	return commands
 }
 
-// site is a machine on which a test follows the manual.
+// manualHost is a machine on which a test follows the manual.
 type site struct {
 	t   *testing.T
 	dir string
 	env []string
 }
 
-// newSite returns a site on which a command that does not find its node fails the test, instead
-// of going to the default address.
+// newManualHost returns a host on which a command that cannot find its node fails the test instead
+// of using the default address.
 func newSite(t *testing.T) *site {
 	t.Helper()
 	if testing.Short() {
@@ -120,7 +120,7 @@ func TestTheOperatorsCommandsWorkAsPrinted(t *testing.T) {
 	lost := s.start("--data web-3 --name web-3" + join)
 	s.until("grapevine status --data web-1")
 	s.run("cp web-1/secret secret")
-	var last started // by a command of the page
+	var last started // by a command on the page
 	for _, command := range commandsOf(t, "operating.md") {
 		data, before := "web-1", ""
 		switch {

@@ -11,8 +11,8 @@ import (
 	"grapevine/services/changes"
 )
 
-// operator has the flags that name the operator token or its source. It is embedded by
-// verbs that need or accept the token. For --data, see direct.
+// operator has the flags that supply the operator token or its source. It is embedded by verbs that
+// need or accept the token. For --data, see useDataDir.
 type operator struct {
 	Token      string `placeholder:"TOKEN" help:"The operator token, as printed by grapevine token. Prefer the environment variable, because other users of this machine can see flags."`
 	SecretFile string `placeholder:"FILE" help:"File with the cluster's secret, from which the token is derived."`
@@ -22,16 +22,16 @@ type operator struct {
 // noSecret is the advice if the secret is not found.
 const noSecret = "pass the cluster secret with --secret-file FILE, or the data directory of a node with --data DIR"
 
-// within returns a console that sends the operator token if one is named, and reports
-// whether it does. It is for verbs that show more to the operator. If only the context
-// names a secret file, that file may be missing.
+// withToken returns a console that sends the operator token if one is configured, and reports
+// whether it does. It is for verbs that show more to the operator. If only the context names a
+// secret file, that file may be missing.
 func (o operator) within(c *console) (within *console, operates bool, err error) {
 	asked, err := o.client(c)
 	if err != nil && o == (operator{}) {
 		return c, false, nil
 	}
 	if errors.Is(err, config.ErrNoSecret) && o == (operator{Data: os.Getenv("GRAPEVINE_DATA")}) {
-		return c, false, nil // beside a node whose secret is elsewhere, such as in a container
+		return c, false, nil // the node's secret is not in its data directory, as in a container
 	}
 	if err != nil {
 		return nil, false, err
@@ -41,8 +41,8 @@ func (o operator) within(c *console) (within *console, operates bool, err error)
 	return &as, true, nil
 }
 
-// perhaps is like within for verbs that everybody may use: a secret that is not there is not
-// missed. A node with --admin tells only operators where that is.
+// withOptionalToken is like withToken for verbs that anyone may use: a missing secret is not an
+// error. A node with --admin reveals that address only to operators.
 func (o operator) perhaps(c *console) *console {
 	if as, _, err := o.within(c); err == nil {
 		return as
@@ -50,7 +50,7 @@ func (o operator) perhaps(c *console) *console {
 	return c
 }
 
-// client returns a client of the asked node that sends the operator token.
+// client returns a client for the queried node that sends the operator token.
 func (o operator) client(c *console) (*client.Client, error) {
 	token := o.Token
 	if token == "" {

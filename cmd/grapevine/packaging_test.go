@@ -25,8 +25,7 @@ func packaged(t *testing.T, name string) string {
 	return string(text)
 }
 
-// TestTheComposeFileStartsNodesAsTheCommandUnderstandsThem parses the command of each
-// service like the node does.
+// TestComposeFileCommandsAreValid parses the command of each service as the node does.
 func TestTheComposeFileStartsNodesAsTheCommandUnderstandsThem(t *testing.T) {
 	t.Parallel()
 	var file struct {
@@ -57,7 +56,7 @@ func TestTheComposeFileStartsNodesAsTheCommandUnderstandsThem(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		env := map[string]string{"GRAPEVINE_DATA": "/data", "GRAPEVINE_HTTP": "0.0.0.0:7400"} // of the image
+		env := map[string]string{"GRAPEVINE_DATA": "/data", "GRAPEVINE_HTTP": "0.0.0.0:7400"} // set by the image
 		maps.Copy(env, s.Environment)
 		cfg, err := config.Load(g.Node.Given[0], func(name string) (string, bool) { v, ok := env[name]; return v, ok }, "")
 		if err != nil || cfg.SecretFile == "" || cfg.Zone == "" || (name == "first") != (len(cfg.Join) == 0) {

@@ -58,7 +58,7 @@ func listPeers(c *console, measures bool) error {
 	return c.show(members, t)
 }
 
-// placeOf returns a node's state in the ring, or that it is an edge node.
+// ringRole returns a node's state in the ring, or says that it is an edge node.
 func placeOf(ringState string, edge bool) string {
 	if edge {
 		return "edge"
@@ -66,7 +66,7 @@ func placeOf(ringState string, edge bool) string {
 	return ringState
 }
 
-// nodeName returns what a node is called, marked with * for the node that answers.
+// nodeName returns a node's name, marked with * for the queried node.
 func nodeName(m client.Member) string {
 	name := cmp.Or(m.Name, m.Short)
 	if m.Self {
@@ -75,17 +75,17 @@ func nodeName(m client.Member) string {
 	return name
 }
 
-// called returns what the node with an id is called: its name or, if the asked node does
-// not know that, its short id.
+// nameOf returns the name of the node with this id, or its short id if the queried node does not
+// know the name.
 func (c *console) called(id string) string {
 	if c.names == nil && c.client != nil {
-		members, _ := c.client.Members(c.ctx) // without an answer the short ids do
+		members, _ := c.client.Members(c.ctx) // on error, fall back to short ids
 		c.learn(members)
 	}
 	return cmp.Or(c.names[id], short(id))
 }
 
-// learn keeps the names of members for called.
+// cacheNames stores the members' names for nameOf.
 func (c *console) learn(members []client.Member) {
 	c.names = map[string]string{}
 	for _, m := range members {

@@ -40,7 +40,7 @@ type started struct {
 	cmd  *exec.Cmd
 }
 
-// startNode starts a node on free ports, waits until it is ready, and ends it with the test.
+// startNode starts a node on free ports, waits until it is ready, and stops it when the test ends.
 func startNode(t *testing.T, program string, flags ...string) started {
 	t.Helper()
 	return startCommand(t, []string{program}, flags...)

@@ -30,15 +30,15 @@ import (
 	"grapevine/node/client"
 )
 
-// The examples say 60s for what the test shortens. It must be more than the time that a node
-// gives a client to send a body.
+// The test shortens the examples' 60s timeouts. The value must exceed the time that a node gives a
+// client to send a body.
 const (
 	ordinary = "6s"
 	silence  = 7 * time.Second
 )
 
-// examples are the proxies of packaging: how each is started, and what differs between its
-// file and the one that is tested.
+// examples lists the proxies in packaging: how to start each, and how the tested configuration
+// differs from its file.
 var examples = []struct {
 	program, file string
 	args          []string
@@ -64,7 +64,7 @@ var examples = []struct {
 	},
 }
 
-// front is a proxy before a cluster.
+// front is a reverse proxy in front of a cluster.
 type front struct {
 	name, url string
 	trusted   *x509.CertPool
@@ -210,14 +210,14 @@ func newcomer() client.SignUp {
 	return client.SignUp{Username: strings.ToLower(rand.Text()[:16]), Password: "correct horse"}
 }
 
-// person returns a client with an account.
+// signUp returns a client with a new account.
 func (f front) person(ctx context.Context) (c *client.Client, token string, err error) {
 	c = f.client()
 	me, err := c.SignUp(ctx, newcomer())
 	return c.With(client.WithToken(me.Session.Token)), me.Session.Token, err
 }
 
-// allIsServed checks all proxies at once, since most checks wait for time to pass.
+// checkProxies checks all proxies in parallel, since most checks spend their time waiting.
 func allIsServed(t *testing.T, fronts []front) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
@@ -270,7 +270,7 @@ func (f forger) RoundTrip(r *http.Request) (*http.Response, error) {
 func limitsApplyToTheClient(ctx context.Context, f front) error {
 	c := f.client().With(client.WithHTTPClient(&http.Client{Transport: forger{f.transport()}}))
 	var err error
-	for range len(f.nodes) + 1 { // each lets one account a minute pass
+	for range len(f.nodes) + 1 { // each node allows one sign-up per minute
 		if _, err = c.SignUp(ctx, newcomer()); err != nil {
 			break
 		}
@@ -278,7 +278,7 @@ func limitsApplyToTheClient(ctx context.Context, f front) error {
 	if client.StatusOf(err) != http.StatusTooManyRequests {
 		return fmt.Errorf("one address made too many accounts: %w", err)
 	}
-	_, _, err = f.person(ctx) // has another address
+	_, _, err = f.person(ctx) // from a different address
 	return err
 }
 
@@ -333,8 +333,8 @@ func anIdleSocketDelivers(ctx context.Context, f front) error {
 
 var errPosted = errors.New("posted")
 
-// postLater posts when a stream has been idle for longer than proxies usually allow. It sends
-// errPosted, or what went wrong.
+// postLater posts once a stream has been idle for longer than proxies usually allow. It sends
+// errPosted, or the error that occurred.
 func postLater(ctx context.Context, c *client.Client) chan error {
 	done := make(chan error, 1)
 	time.AfterFunc(silence, func() {
@@ -349,7 +349,7 @@ func postLater(ctx context.Context, c *client.Client) chan error {
 
 func aBodyThatStopsIsGivenUp(ctx context.Context, f front) error {
 	if f.name == "caddy" {
-		return nil // it passes no reply on before it has the whole request
+		return nil // it forwards no reply until it has the whole request
 	}
 	dialer := tls.Dialer{Config: f.transport().TLSClientConfig}
 	conn, err := dialer.DialContext(ctx, "tcp", strings.TrimPrefix(f.url, "https://"))
@@ -372,7 +372,7 @@ func aBodyThatStopsIsGivenUp(ctx context.Context, f front) error {
 	return problemIn(reply, http.StatusRequestTimeout)
 }
 
-// problemIn returns an error unless a reply is a problem that the node itself described.
+// problemIn returns an error unless the reply is a problem document from the node itself.
 func problemIn(reply *http.Response, status int) error {
 	defer reply.Body.Close()
 	body, err := io.ReadAll(reply.Body)
@@ -412,7 +412,7 @@ func strangersDoNotSeeTheCluster(ctx context.Context, f front) error {
 	return nil
 }
 
-// refuses sends a request with a body of some size, and checks the node's refusal.
+// refuses sends a request with a body of the given size, and checks that the node rejects it.
 func (f front) refuses(ctx context.Context, method, path, token string, size int64, status int) error {
 	r, err := http.NewRequestWithContext(ctx, method, f.url+path, io.LimitReader(zeros{}, size))
 	if err != nil {
@@ -435,8 +435,8 @@ func (f front) refuses(ctx context.Context, method, path, token string, size int
 	return nil
 }
 
-// noRequestFailsWhileNodesGo has one node leave the cluster and another one stop, while
-// people read and write through all proxies.
+// checkNoFailuresWhileNodesStop makes one node leave the cluster and another stop, while clients
+// read and write through all proxies.
 func noRequestFailsWhileNodesGo(t *testing.T, program string, fronts []front) {
 	if len(fronts) == 0 {
 		return

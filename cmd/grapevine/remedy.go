@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// remedies says what an operator can do about errors of the system that stop a node. None of them
-// means that data is damaged.
+// remedies holds advice for the system errors that stop a node. None of them means that data is
+// damaged.
 var remedies = []struct {
 	cause syscall.Errno
 	do    string
@@ -23,8 +23,8 @@ var remedies = []struct {
 	{syscall.EIO, "the disk failed a read or a write: keep the data directory, check the disk (dmesg, smartctl)"},
 }
 
-// remedyFor returns what to do about an error that stopped a node, or otherwise if the system did not
-// cause it. It compares texts because Badger's errors do not wrap their causes.
+// remedyFor returns advice for an error that stopped a node, or otherwise if it is not a system
+// error. It compares messages because Badger's errors do not wrap their causes.
 func remedyFor(err error, otherwise string) string {
 	for _, r := range remedies {
 		if text := err.Error(); strings.Contains(text, r.cause.Error()) && !strings.Contains(text, "bind: ") {

@@ -48,7 +48,7 @@ func (v *replicaVerb) Run(c *console) error {
 	defer db.Close()
 	say := &progressOfReplica{c: c}
 	db.Told = say.told
-	nodes := []*client.Client{api} // the first is asked
+	nodes := []*client.Client{api} // the first one is in use
 	for wait := leastRetry; ; wait = min(2*wait, mostRetry) {
 		if others := nodesBeside(c.ctx, nodes[0]); len(others) > 0 {
 			nodes = append(nodes[:1], others...)
@@ -72,13 +72,13 @@ func (v *replicaVerb) Run(c *console) error {
 				return nil
 			}
 			continue
-		case answered && p.RetryAfter == 0 && p.Status < http.StatusInternalServerError, // it would say the same again
-			!answered && len(nodes) == 1 && !say.begun: // it may be no node at all
+		case answered && p.RetryAfter == 0 && p.Status < http.StatusInternalServerError, // a retry would get the same error
+			!answered && len(nodes) == 1 && !say.begun: // the address may not be a node at all
 			return c.asked(err)
 		}
 		var asked *url.Error
 		if errors.As(err, &asked) {
-			err = asked.Err // its URL has a cursor of some kilobytes
+			err = asked.Err // its URL contains a cursor of several kilobytes
 		}
 		from := nodes[0].Base()
 		nodes = append(nodes[1:], nodes[0])
@@ -95,13 +95,13 @@ const (
 	mostRetry  = 10 * time.Second
 )
 
-// nodesBeside returns clients of the other nodes, any of which can go on with a feed.
+// otherNodes returns clients for the other nodes, any of which can resume the feed.
 func nodesBeside(ctx context.Context, api *client.Client) (others []*client.Client) {
 	ctx, cancel := context.WithTimeout(ctx, leastWait)
 	defer cancel()
 	members, err := api.Members(ctx)
 	if err != nil {
-		return nil // the feed will tell
+		return nil // the feed request will report the error
 	}
 	for _, m := range members {
 		if at := client.URL(m.HTTP); !m.Self && m.Alive && m.HTTP != "" && (client.OnLoopback(api.Base()) || !client.OnLoopback(at)) {
@@ -119,12 +119,12 @@ func ofDatabase(err error) error {
 	return err
 }
 
-// progressOfReplica says how far a replica is: once a second while it is behind, and when it has
-// everything.
+// replicaProgress prints a replica's progress: once a second while it is behind, and when it has
+// caught up.
 type progressOfReplica struct {
 	c     *console
 	begun bool
-	said  sqlreplica.Progress // what was said last, and when
+	said  sqlreplica.Progress // the last progress printed, and when
 	at    time.Time
 }
 

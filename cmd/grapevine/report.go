@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-// reportVerbs work through what waits for moderators.
+// reportVerbs process the moderation queue.
 type reportVerbs struct {
 	List    reportsVerb `cmd:"" default:"withargs" help:"List reports, appeals, held posts and pending sign-ups, newest first."`
 	Resolve resolveVerb `cmd:"" help:"Resolve a report with an action."`
@@ -19,7 +19,7 @@ type reportVerbs struct {
 	Log     logVerb     `cmd:"" help:"List the audit log, newest first."`
 }
 
-// newest returns the first items of a list, and says so if partitions did not answer.
+// newest returns the first items of a list, and warns if some partitions did not respond.
 func newest[T any](c *console, limit int, list func(context.Context, social.PageRequest) (client.Gathered[T], error)) ([]T, error) {
 	all := []T{}
 	for cut := (social.PageRequest{}); len(all) < limit; {
@@ -39,7 +39,7 @@ func newest[T any](c *console, limit int, list func(context.Context, social.Page
 	return all, nil
 }
 
-// excerpt returns the beginning of what somebody wrote, on one line and without what a terminal obeys.
+// excerpt returns the start of a user's text, on one line and without terminal control characters.
 func excerpt(s string) string {
 	const most = 60
 	line := []rune(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }), " "))

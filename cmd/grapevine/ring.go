@@ -54,7 +54,7 @@ type planVerb struct {
 
 	Add    []string `placeholder:"WEIGHT[:ZONE]" help:"Add a node with this weight; the default weight is 100."`
 	Remove []string `placeholder:"NODE" help:"Remove this node, given by its name, id or short id."`
-	// GRAPEVINE_WEIGHT and GRAPEVINE_ZONE are settings of the node beside which this runs.
+	// GRAPEVINE_WEIGHT and GRAPEVINE_ZONE configure the local node, so they must not apply here.
 	Weight []string `env:"-" placeholder:"NODE=W" help:"Change the weight of a node."`
 	Zone   []string `env:"-" placeholder:"NODE=ZONE" help:"Change the zone of a node; empty for none."`
 }
@@ -132,7 +132,7 @@ func printPlan(c *console, p client.Plan) {
 // size formats a number of bytes.
 func size(bytes int64) string { return health.Size(bytes) }
 
-// lasting formats an estimated duration.
+// formatDuration formats an estimated duration.
 func lasting(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	if d < time.Second {
@@ -195,7 +195,7 @@ func (v *partitionsVerb) once(c *console) error {
 	return c.show(parts, t)
 }
 
-// held describes the data that the asked node has of a partition.
+// held describes the queried node's data for a partition.
 func (c *console) held(p client.Partition) string {
 	var words []string
 	switch {

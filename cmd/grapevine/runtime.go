@@ -10,12 +10,14 @@ import (
 )
 
 const (
-	// leastPercent is GOGC for an idle node and for a large heap, half of Go's default: nodes often
-	// share a machine with an app.
+	// minGCPercent is GOGC for an idle node and for a large heap. It is half of Go's default,
+	// because nodes often share a machine with an app.
 	leastPercent = 50
-	// busyGarbage is what a busy node may allocate between collections, if that is more.
+	// busyGarbage is how much a busy node may allocate between collections, if that is more than
+	// minGCPercent allows.
 	busyGarbage = 96 << 20
-	// A node is idle after idleSeconds with fewer than busyObjects allocations each.
+	// A node is idle after idleSeconds consecutive seconds with fewer than busyObjects allocations
+	// each.
 	busyObjects, idleSeconds = 20_000, 20
 )
 
@@ -39,7 +41,7 @@ func paceGC(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(hlc.UntilNext(time.Now(), time.Second)): // when other loops wake too
+		case <-time.After(hlc.UntilNext(time.Now(), time.Second)): // wake together with other periodic loops
 		}
 	}
 }

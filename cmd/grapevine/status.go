@@ -69,7 +69,7 @@ type statusReport struct {
 	Nodes      []nodeStatus `json:"nodes"`
 }
 
-// statusOf arranges an overview for people and scripts. It is pure.
+// statusOf converts an overview to the output of status. It is pure.
 func statusOf(o client.Overview) statusReport {
 	r := statusReport{
 		ClusterHealth: o.Verdict, Cluster: o.Ring.Cluster, Partitions: o.Ring.Partitions, Copies: o.Ring.Copies,
@@ -100,17 +100,17 @@ type nodeStatus struct {
 	ID       string  `json:"id"`
 	Name     string  `json:"name,omitempty"`
 	HTTP     string  `json:"http"`
-	Answers  bool    `json:"answers"` // it answers the asked node
+	Answers  bool    `json:"answers"` // it responds to the queried node
 	Alive    bool    `json:"alive"`   // it answers, or another node considers it alive
 	State    string  `json:"ring_state"`
-	Edge     bool    `json:"edge,omitempty"` // it keeps no data
+	Edge     bool    `json:"edge,omitempty"` // it stores no data
 	Zone     string  `json:"zone,omitempty"`
 	Health   string  `json:"health,omitempty"`
 	Owned    int     `json:"owned"`
 	CaughtUp int     `json:"caught_up"`
 	Rows     int     `json:"rows"`
 	Taking   int     `json:"taking"` // future partitions that it is still copying
-	Moved    int     `json:"moved"`  // partitions kept until the new owners have proved that they have them
+	Moved    int     `json:"moved"`  // partitions kept until the new owners have confirmed their copies
 	Hints    int     `json:"hints"`  // partitions with hints for unreachable owners
 	Log      int64   `json:"log_entries"`
 	Marks    int64   `json:"marks"`

@@ -24,7 +24,7 @@ type watching struct {
 	Every time.Duration `default:"2s" help:"Time between refreshes. (${default})"`
 }
 
-// leastEvery is the shortest interval between refreshes.
+// minRefreshInterval is the shortest interval between refreshes.
 const leastEvery = 100 * time.Millisecond
 
 // run calls answer once or, with --watch, until it is interrupted. On a terminal, each
@@ -60,7 +60,7 @@ func (w watching) run(c *console, answer func(*console) error) error {
 	}
 }
 
-// turnPage writes a page in one call, so that the terminal does not flicker.
+// writePage writes a page in one call, so that the terminal does not flicker.
 func (c *console) turnPage(page []byte) error {
 	if isTerminal(c.out) && !c.json {
 		page = append([]byte("\x1b[H\x1b[2J"), page...)
@@ -105,7 +105,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 type rows struct {
 	head table.Row
 	body []table.Row
-	asIs bool // the header is not put in capitals, because it contains ids
+	asIs bool // do not capitalize the header, because it contains ids
 }
 
 func (r *rows) add(cells ...any) { r.body = append(r.body, cells) }

@@ -40,7 +40,7 @@ func (v *topVerb) Run(c *console) error {
 		return err
 	}
 	if !operates {
-		every = max(every, time.Second) // answers to everybody may be as old
+		every = max(every, time.Second) // public responses are cached for this long
 	}
 	before, err := loads(c, every, operates)
 	if err != nil {
@@ -65,8 +65,7 @@ func (v *topVerb) Run(c *console) error {
 	return watching{Watch: !v.Once, Every: leastEvery}.run(c, measure)
 }
 
-// leastWait is the minimum timeout for a node's answer, even with shorter refresh
-// intervals.
+// minTimeout is the minimum timeout for a node's reply, even with shorter refresh intervals.
 const leastWait = 5 * time.Second
 
 func loads(c *console, every time.Duration, operates bool) ([]answer[client.Load], error) {

@@ -13,13 +13,14 @@ import (
 	"grapevine/services/social"
 )
 
-// staff has the flags that say who moderates: an account if its token is given, and else the operator.
+// staff has the flags that select the moderator: an account if its token is given, and otherwise
+// the operator.
 type staff struct {
 	owner    `embed:""`
 	operator `embed:""`
 }
 
-// do calls act with the client of who moderates, and adds advice to its error.
+// do calls act with the moderator's client, and adds advice to its error.
 func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	as := c.client.With(client.WithToken(s.AccountToken))
 	if s.AccountToken == "" {
@@ -41,7 +42,8 @@ func (s staff) do(c *console, act func(*client.Client) error) (err error) {
 	return &hinted{err, "check the names and ids: `grapevine --help` shows the commands that list them"}
 }
 
-// moderate performs an action. It asks first if that deletes something or logs someone out.
+// moderate performs an action. It asks for confirmation if the action deletes something or logs
+// someone out.
 func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 	return s.do(c, func(as *client.Client) error {
 		if loss := lossBy(n); loss != "" {
@@ -60,7 +62,7 @@ func (s staff) moderate(c *console, d destructive, n social.NewAction) error {
 	})
 }
 
-// lossBy describes an action that is destructive, and returns "" for any other.
+// describeLoss describes a destructive action. It returns "" for any other.
 func lossBy(n social.NewAction) string {
 	account, post := "account "+n.User, "post "+n.Post
 	if n.Report != "" {
@@ -98,7 +100,7 @@ type subject struct {
 	User  string `arg:"" help:"The account: its @name or its id."`
 }
 
-// ref returns the account as the API names it. Some shells swallow an @.
+// ref returns the API's reference to the account. The @ is optional because some shells drop it.
 func (s subject) ref() string {
 	if _, isID := social.SlotOf(s.User); isID {
 		return s.User
@@ -175,13 +177,13 @@ func (v *resetVerb) Run(c *console) error {
 	})
 }
 
-// reasoned has the flags of a moderator's action.
+// actionFlags has the flags of a moderation action.
 type reasoned struct {
 	destructive `embed:""`
 	Reason      string `placeholder:"TEXT" help:"The reason, which is shown to the user. Optional only for restore, approve and dismiss."`
 }
 
-// actVerb does what it is called.
+// actionVerb performs the moderation action that has the name of the verb.
 type actVerb struct {
 	subject  `embed:""`
 	reasoned `embed:""`

@@ -26,8 +26,8 @@ import (
 	"grapevine/store/memdb"
 )
 
-// ward is a cluster of three complete nodes, for tests with faults of the network, clocks
-// and disks. The network between them is simulated; each API has a port of this machine.
+// faultCluster is a cluster of three complete nodes, for tests with network, clock and disk faults.
+// The network between them is simulated; each API listens on a local port.
 type ward struct {
 	t     *testing.T
 	net   *simnet.Network
@@ -40,7 +40,7 @@ type patient struct {
 	server *httptest.Server
 }
 
-// illness is the faulty setup that a node starts with.
+// nodeFaults is the faulty setup that a node starts with.
 type illness struct {
 	ahead time.Duration // how far its clock is ahead
 	free  uint64        // free disk space in bytes; 0 means plenty
@@ -181,7 +181,7 @@ func TestTheDoctorNamesWhatIsWrongWithARunningCluster(t *testing.T) {
 		},
 		"nothing comes through one way": {
 			harm: func(w *ward) { w.net.CutOneWay("node-b", "node-c") },
-			want: []string{"status: nodes node-b and node-c cannot reach each other"}, // no answer comes back either
+			want: []string{"status: nodes node-b and node-c cannot reach each other"}, // replies are lost too
 		},
 		"a node is cut off from the others": {
 			harm: func(w *ward) { w.net.Partition([]p2p.NodeID{"node-a", "node-b"}, []p2p.NodeID{"node-c"}) },

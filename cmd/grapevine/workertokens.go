@@ -6,7 +6,7 @@ import (
 	"grapevine/node/client"
 )
 
-// workerTokenVerbs manage the tokens that can only work on one queue.
+// workerTokenVerbs manage tokens that are restricted to one queue.
 type workerTokenVerbs struct {
 	List   listWorkerTokensVerb  `cmd:"" default:"withargs" help:"List the worker tokens of a queue."`
 	Create createWorkerTokenVerb `cmd:"" help:"Create a token that can only work on a queue."`

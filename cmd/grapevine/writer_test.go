@@ -91,7 +91,7 @@ func written(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Logf("%d posts are read at %d nodes", len(acked), len(args))
 }
 
-// more waits until another post is acknowledged, and returns all acknowledged posts.
+// awaitNext waits until another post is acknowledged, and returns all acknowledged posts.
 func (w *writer) more(ts *testscript.TestScript) []ackedPost {
 	deadline := time.Now().Add(patience)
 	for before := -1; ; {

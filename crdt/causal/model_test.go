@@ -20,7 +20,7 @@ type pair struct {
 	model  set
 }
 
-// span bounds the sequence numbers that the models enumerate.
+// span is the upper limit of the sequence numbers that the models enumerate.
 const span = 40
 
 func drawRange(t *rapid.T) causal.Range {

@@ -13,7 +13,7 @@ type Vector struct {
 	seen []history // ascending by replica
 }
 
-// history is the sequence numbers seen of a replica, at least one.
+// history is the non-empty set of sequence numbers seen from one replica.
 type history struct {
 	replica Replica
 	Ranges
@@ -49,10 +49,10 @@ func (v *Vector) AddRange(replica Replica, r Range) {
 	v.seen[i].Ranges = v.seen[i].Add(r)
 }
 
-// Clear removes all dots, and keeps their memory for the next. No result of Ranges stays valid.
+// Clear removes all dots but keeps their memory for reuse. It invalidates all results of Ranges.
 func (v *Vector) Clear() { v.seen = v.seen[:0] }
 
-// spare returns the memory that Clear has left after the last replica, if any.
+// spare returns reusable memory that Clear left beyond the last replica, if any.
 func (v *Vector) spare() Ranges {
 	if n := len(v.seen); n < cap(v.seen) {
 		return v.seen[:n+1][n].Ranges[:0]

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Beginning is the cursor before everything that there is.
+// Beginning is the cursor before all data.
 const Beginning = "beginning"
 
 // FeedOptions says what a reader of the change feed wants.

@@ -89,7 +89,7 @@ func (c *Client) Invites(ctx context.Context, cut social.PageRequest) (out Gathe
 	return out, c.call(ctx, "GET", moderationPath+"invites"+cutQuery(cut), nil, &out)
 }
 
-// Invite makes an invitation.
+// Invite creates an invitation.
 func (c *Client) Invite(ctx context.Context, in social.NewInvite) (out social.Invite, err error) {
 	return out, c.call(ctx, "POST", moderationPath+"invites", in, &out, HeaderIdempotency, in.Key)
 }

@@ -181,7 +181,7 @@ func (c *Client) Pin(ctx context.Context, id string) error {
 	return c.call(ctx, "PUT", postPath(id)+"/pin", nil, nil)
 }
 
-// Unpin takes that back.
+// Unpin undoes Pin.
 func (c *Client) Unpin(ctx context.Context, id string) error {
 	return c.call(ctx, "DELETE", postPath(id)+"/pin", nil, nil)
 }

@@ -42,7 +42,7 @@ func (c *Client) EnableTwoFactor(ctx context.Context, code string) (out Recovery
 	return out, c.call(ctx, "PUT", userPath(Me)+"/two-factor", Factor{Code: code}, &out)
 }
 
-// DisableTwoFactor makes the password enough again.
+// DisableTwoFactor turns off two-factor login.
 func (c *Client) DisableTwoFactor(ctx context.Context, password string) error {
 	return c.call(ctx, "POST", userPath(Me)+"/two-factor/disable", Proof{Password: password}, nil)
 }

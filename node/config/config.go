@@ -1,6 +1,5 @@
-// Package config holds the settings of a node, the rules they obey, and the
-// cluster secret with the keys derived from it. The command line, the testnet
-// and tests all start nodes from a Config.
+// Package config holds a node's settings and their validation, and the cluster secret with the keys
+// derived from it. The command line, the testnet and tests all start nodes from a Config.
 package config
 
 import (
@@ -15,9 +14,8 @@ import (
 	"grapevine/p2p"
 )
 
-// Config holds the settings of a node. Its tags define one table (settings.go), from
-// which the command line, the environment (GRAPEVINE_DATA for --data) and the file of
-// --config are read.
+// Config holds the settings of a node. Its tags define one table (settings.go), which is used to
+// read the command line, the environment (GRAPEVINE_DATA for --data) and the --config file.
 type Config struct {
 	Data   string `name:"data" placeholder:"DIR" help:"Directory for the node's data. It is created if missing."`
 	Name   string `name:"name" placeholder:"NAME" help:"Name of this node. Defaults to the host name."`
@@ -81,16 +79,17 @@ type Config struct {
 
 	// OnReady, when not nil, is called once, when the node begins to serve.
 	OnReady func(Ready)
-	// Converter is the command that converts the pictures of phones. Without it, they are refused.
+	// Converter is the command that converts phone images (HEIC and AVIF). Without it, they are
+	// rejected.
 	Converter []string
-	// FFmpeg is the path of that program. Without it, videos get no preview.
+	// FFmpeg is the path of ffmpeg. Without it, videos get no preview.
 	FFmpeg string
 
-	origins map[string]origin // of the values that Load has read, by name
+	origins map[string]origin // where Load found each value, by name
 }
 
-// Ready says where a node serves: each HOST:PORT with the actual port, and the URL of its
-// API, whose scheme is http or https.
+// Ready holds the addresses at which a node serves: each HOST:PORT with the actual port, and the
+// URL of its API, whose scheme is http or https.
 type Ready struct {
 	HTTP   string `json:"http"`
 	URL    string `json:"url"`
@@ -102,7 +101,7 @@ type Ready struct {
 	S3     string `json:"s3,omitempty"`
 }
 
-// Bounds of the settings.
+// Limits of the settings.
 const (
 	MaxWeight        = 10_000
 	MaxCopies        = 7
@@ -118,8 +117,8 @@ const (
 	maxMegapixels    = 1000
 )
 
-// Default returns the defaults of the command line, but with ports that the system
-// chooses on loopback and without time to drain, for nodes within one process or machine.
+// Default returns the command line's defaults, but with system-chosen loopback ports and no drain
+// time. It is for nodes within one process or machine.
 func Default(data string) Config {
 	return Config{
 		Data: data, HTTP: "127.0.0.1:0", P2P: "127.0.0.1:0", Gossip: "127.0.0.1:0",
@@ -128,8 +127,7 @@ func Default(data string) Config {
 	}
 }
 
-// CalledAs returns the node's name, which is that of the machine if none was given, and ""
-// if that is not known.
+// NodeName returns the node's name. It defaults to the host name, or "" if that is unknown.
 func (c Config) CalledAs() string {
 	if c.Name != "" {
 		return c.Name
@@ -150,7 +148,7 @@ func (c Config) CalledAs() string {
 // AdvertiseHost returns the host at which other nodes reach a listener on addr.
 func (c Config) AdvertiseHost(addr string) (string, error) {
 	if c.Advertise != "" {
-		return strings.Trim(c.Advertise, "[]"), nil // an IPv6 address as in a URL
+		return strings.Trim(c.Advertise, "[]"), nil // an IPv6 address may be in brackets, as in a URL
 	}
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -167,9 +165,9 @@ func (c Config) AdvertiseHost(addr string) (string, error) {
 	return outward(addrs, ip == nil || ip.To4() != nil), nil
 }
 
-// outward returns the address at which other machines most likely reach a listener on all
-// addresses. ipv4 means that it listens on IPv4 only, as peers do on 0.0.0.0; otherwise
-// IPv6 addresses come first. Private addresses come before public ones. A machine without
+// externalAddr returns the address at which other machines are most likely to reach a listener
+// bound to all addresses. ipv4 means that it listens on IPv4 only, as peers do on 0.0.0.0;
+// otherwise IPv6 addresses come first. Private addresses come before public ones. A machine without
 // a network gets loopback.
 func outward(addrs []net.Addr, ipv4 bool) string {
 	best, least := "127.0.0.1", 4

@@ -86,7 +86,7 @@ func nearest(name string) string {
 	return best
 }
 
-// maxName bounds the bytes of a name that are compared.
+// maxName is the maximum number of bytes of a name that are compared.
 const maxName = 64
 
 // distance returns how many bytes must be inserted, deleted, changed or swapped with the

@@ -9,9 +9,9 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// Flags returns the flags of all settings: a pointer to a struct with tags of kong, to be
-// embedded in a command. Their values are kept as text, so that Load can report all
-// mistakes together. Kong reads none of them from the environment.
+// Flags returns the flags for all settings: a pointer to a struct with kong tags, to be embedded in
+// a command. Their values are kept as text, so that Load can report all errors together. Kong reads
+// none of them from the environment.
 func Flags() any {
 	var fields []reflect.StructField
 	for _, f := range table() {
@@ -49,13 +49,12 @@ func (f field) given(flags reflect.Value) ([]string, bool) {
 	return []string{fmt.Sprint(at.Elem().Interface())}, true
 }
 
-// Load makes a Config from flags, the environment and a file. The argument flags is the
-// result of Flags after kong has parsed the command line, or nil; env works like
-// os.LookupEnv; file may be "". Flags take precedence over the environment, that over the
-// file, and that over the defaults.
+// Load builds a Config from flags, the environment and a file. The argument flags is the result of
+// Flags after kong has parsed the command line, or nil; env works like os.LookupEnv; file may be
+// "". The order of precedence is flags, environment, file, defaults.
 //
-// The error joins all mistakes with errors.Join, including those that Verify finds: each
-// names the setting, where it was given, and what would be right.
+// The error joins all errors with errors.Join, including those that Verify finds. Each names the
+// setting, where it was given, and what is expected.
 func Load(flags any, env func(string) (string, bool), file string) (Config, error) {
 	c := Config{origins: map[string]origin{}}
 	inFile, all := readFile(file)
@@ -72,7 +71,7 @@ func Load(flags any, env func(string) (string, bool), file string) (Config, erro
 		if err := f.set(&c, values); err != nil {
 			all = append(all, fmt.Errorf("%s: %w", c.where(f.name), err))
 			if f.initial != "" {
-				_ = f.set(&c, f.initially()) // so that one mistake is not reported twice
+				_ = f.set(&c, f.initially()) // so that one error is not reported twice
 			}
 		}
 	}
@@ -94,7 +93,7 @@ func (f field) find(flags reflect.Value, env func(string) (string, bool), file m
 	return f.initially(), ""
 }
 
-// initially returns the default, nil when there is none.
+// defaultValues returns the default, or nil if there is none.
 func (f field) initially() []string {
 	if f.initial == "" {
 		return nil
@@ -102,8 +101,8 @@ func (f field) initially() []string {
 	return []string{f.initial}
 }
 
-// readFile reads the file of --config. Its errors are mistakes in single settings,
-// or one for a file that cannot be read at all.
+// readFile reads the --config file. It returns one error per invalid setting, or a single error if
+// the file cannot be read at all.
 func readFile(path string) (map[string]entry, []error) {
 	if path == "" {
 		return nil, nil

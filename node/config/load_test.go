@@ -193,7 +193,7 @@ func TestTheAnnotatedFileNamesEverySettingWithItsDefault(t *testing.T) {
 			}
 		}
 	}
-	// Uncommented, the file sets what the command uses without one.
+	// With its settings uncommented, the file yields the defaults.
 	var lines []string
 	for line := range strings.Lines(config.Annotated()) {
 		if name, value, ok := strings.Cut(strings.TrimPrefix(line, "#"), ": "); ok && !strings.Contains(name, " ") && name != "backup-to" && !strings.HasPrefix(name, "mail-") {
@@ -251,7 +251,7 @@ func TestWordsAreTakenInAnyCaseFromEverySource(t *testing.T) {
 		}
 		check(load(t, c.name+": "+c.typed, nil, "--data=d", "--backup-to=b"))
 		check(load(t, "", map[string]string{"GRAPEVINE_" + strings.ToUpper(strings.ReplaceAll(c.name, "-", "_")): c.typed}, "--data=d", "--backup-to=b"))
-		if c.name != "link-previews" { // kong reads the flags that are true or false
+		if c.name != "link-previews" { // kong parses boolean flags itself
 			check(load(t, "", nil, "--data=d", "--backup-to=b", "--"+c.name+"="+c.typed))
 		}
 	}

@@ -16,11 +16,10 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// Secret is known to the nodes of a cluster and to nobody else. It prints as a row of
-// stars.
+// Secret is the key that only the nodes of a cluster share. It prints as asterisks.
 type Secret [32]byte
 
-// ErrNoSecret is returned when there is no secret where one should be.
+// ErrNoSecret is returned when a required secret is missing.
 var ErrNoSecret = errors.New("no cluster secret")
 
 // String hides the secret.
@@ -49,7 +48,7 @@ func ParseSecret(text string) (Secret, error) {
 func (s Secret) Key(purpose string) []byte {
 	key, err := hkdf.Key(sha256.New, s[:], nil, "grapevine "+purpose, 32)
 	if err != nil {
-		panic(err) // the length is within HKDF's bound
+		panic(err) // the length is within HKDF's limit
 	}
 	return key
 }
@@ -77,9 +76,9 @@ func (c Config) FindSecret() (Secret, error) {
 	return s, nil
 }
 
-// LoadSecret is FindSecret for a node that starts. The first node of a cluster, which
-// joins no other, makes a secret in its data directory if there is none. A node that has
-// data already belongs to a cluster, from which a new secret would cut it off.
+// LoadSecret is FindSecret for a starting node. The first node of a cluster, which joins no other,
+// generates a secret in its data directory if there is none. A node that already has data does not,
+// because a new secret would cut it off from its cluster.
 func (c Config) LoadSecret() (Secret, error) {
 	s, err := c.FindSecret()
 	switch {

@@ -13,15 +13,15 @@ import (
 
 // Setting describes one setting of a node.
 type Setting struct {
-	Name   string `json:"name"`   // of the flag, without its dashes, and in the file
-	Value  string `json:"value"`  // in force; lists are joined by commas
+	Name   string `json:"name"`   // the flag's name without dashes, also used in the file
+	Value  string `json:"value"`  // the effective value; lists are joined by commas
 	Source string `json:"source"` // default, flag, GRAPEVINE_NAME, FILE:LINE, or cluster
 	Help   string `json:"help"`
 }
 
-// Settings returns all settings in the order of Config's fields, each with where its
-// value came from. Secrets are read from files that settings name; a password that was
-// put into a URL by mistake is masked.
+// Settings returns all settings in the order of Config's fields, each with the source of its value.
+// Secrets are not settings but files that settings name; a password that was put into a URL by
+// mistake is masked.
 func (c Config) Settings() []Setting {
 	var out []Setting
 	for _, f := range table() {
@@ -54,8 +54,8 @@ func (c Config) Common() []string {
 	return out
 }
 
-// Annotated returns the text of a file for --config with all settings at their defaults,
-// commented out, each with its help.
+// Annotated returns the text of a --config file with all settings at their defaults, commented out,
+// each with its help.
 func Annotated() string {
 	var b strings.Builder
 	b.WriteString("# Settings of a Grapevine node, for `grapevine node --config FILE`. The names are those of\n" +
@@ -121,7 +121,7 @@ type field struct {
 	name, help, initial, placeholder string
 	index                            int
 	kind                             reflect.Type
-	choices                          []string // if the value is one of a few words
+	choices                          []string // the allowed values of an enum
 }
 
 // table lists the settings.
@@ -182,8 +182,7 @@ func (f field) literal(value string) string {
 	return value
 }
 
-// set parses values, of which only a list may have several, into c. The error says what
-// would be right.
+// set parses values into c. Only a list may have more than one. The error says what is expected.
 func (f field) set(c *Config, values []string) error {
 	at := reflect.ValueOf(c).Elem().Field(f.index)
 	if f.kind.Kind() == reflect.Slice {
@@ -244,11 +243,11 @@ func (f field) set(c *Config, values []string) error {
 	return nil
 }
 
-// synonyms are the words that YAML 1.1 and other programs have for values of settings.
+// synonyms are alternative spellings of values, as used by YAML 1.1 and other programs.
 var synonyms = map[string]string{"warning": "warn", "yes": "true", "on": "true", "no": "false", "off": "false"}
 
-// checkQuotes refuses quotes that were to be taken off: Docker keeps those of a file of
-// variables, and a path would begin with one.
+// checkQuotes rejects a value with literal quotes around it. Docker keeps the quotes in an
+// environment file, so a path would begin with one.
 func checkQuotes(value string) error {
 	if len(value) > 1 && (value[0] == '"' || value[0] == '\'') && value[0] == value[len(value)-1] {
 		return fmt.Errorf("%s contains literal quotes; remove them", value)
@@ -256,7 +255,7 @@ func checkQuotes(value string) error {
 	return nil
 }
 
-// checkHome refuses a ~ that only a shell replaces, and not everywhere.
+// checkHome rejects a leading ~, which only shells expand, and not in every position.
 func checkHome(path string) error {
 	if strings.HasPrefix(path, "~") {
 		return fmt.Errorf("%s starts with a ~ that was not expanded; use the full path, or ./%[1]s if that is really its name", path)
@@ -264,7 +263,7 @@ func checkHome(path string) error {
 	return nil
 }
 
-// wrap breaks a text into lines of at most most bytes where its words allow.
+// wrap breaks a text at spaces into lines of at most width bytes. Longer words are not broken.
 func wrap(text string, most int) []string {
 	var lines []string
 	line := ""

@@ -15,8 +15,8 @@ import (
 	"grapevine/store/archive"
 )
 
-// Verify reports every mistake at once, each with where it was made and what would
-// be right. It does not look at the disk or the network.
+// Verify reports all errors at once, each with the source of the value and what is expected. It
+// does not access the disk or the network.
 func (c Config) Verify() error {
 	v := verifier{config: c}
 	v.addresses()
@@ -26,7 +26,7 @@ func (c Config) Verify() error {
 	return errors.Join(v.all...)
 }
 
-// verifier collects the mistakes of a Config.
+// verifier collects the errors in a Config.
 type verifier struct {
 	config Config
 	all    []error
@@ -134,7 +134,7 @@ func isWebAddress(s string) bool {
 	return s == "" || err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && u.User == nil
 }
 
-// Proxies returns TrustedProxies parsed, without those that Verify refuses.
+// Proxies returns the parsed TrustedProxies, without those that Verify rejects.
 func (c Config) Proxies() []netip.Prefix {
 	var out []netip.Prefix
 	for _, cidr := range c.TrustedProxies {
@@ -158,7 +158,7 @@ func parseNetwork(s string) (netip.Prefix, error) {
 	return p.Masked(), nil
 }
 
-// verifyDomain checks a domain name, with or without its last dot.
+// verifyDomain checks a domain name, with or without a trailing dot.
 func verifyDomain(name string) error {
 	bare := strings.TrimSuffix(name, ".")
 	for label := range strings.SplitSeq(bare, ".") {

@@ -10,14 +10,14 @@ import (
 
 type adminKey struct{}
 
-// PublicListener returns the base context of a listener that serves nothing for operators.
-// They are served by another listener, at the URL admin.
+// PublicListener returns the base context of a listener that serves no operator routes. Another
+// listener serves those, at the URL admin.
 func PublicListener(ctx context.Context, admin string) context.Context {
 	return context.WithValue(ctx, adminKey{}, admin)
 }
 
-// adminOf returns the URL at which operators are served, or "" if that is where the
-// request came in.
+// adminOf returns the URL of the admin listener, or "" if the request's own listener serves
+// operators.
 func adminOf(ctx context.Context) string {
 	admin, _ := ctx.Value(adminKey{}).(string)
 	return admin
@@ -25,8 +25,8 @@ func adminOf(ctx context.Context) string {
 
 var adminOnly = gateway.Class{Status: http.StatusNotFound, Name: apitypes.KindAdminOnly, Title: "Served at another address"}
 
-// checkListener refuses a request that only the admin listener serves. Only operators are
-// told where that is.
+// checkListener rejects a request that only the admin listener serves. That listener's address is
+// revealed only to operators.
 func (x *exchange) checkListener() error {
 	admin := adminOf(x.r.Context())
 	if admin == "" || !apitypes.IsForOperators(x.r.URL.Path) {

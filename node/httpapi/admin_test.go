@@ -12,7 +12,7 @@ import (
 
 const adminURL = "http://10.0.0.7:7403"
 
-// sendPublic makes a request that came in where operators are not answered.
+// sendPublic makes a request through a listener that serves no operator routes.
 func sendPublic(h http.Handler, method, target string, header ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, nil).WithContext(PublicListener(context.Background(), adminURL))
 	for i := 0; i+1 < len(header); i += 2 {

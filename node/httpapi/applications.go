@@ -11,7 +11,7 @@ import (
 )
 
 // Applications manages the keys with which applications read the change feed. Authenticate and
-// Check fail with Unauthenticated for a key that is not valid, or no longer.
+// Check fail with Unauthenticated for a key that is invalid, expired or revoked.
 type Applications interface {
 	Authenticate(ctx context.Context, key string) (changes.Key, error)
 	Check(ctx context.Context, k changes.Key) error

@@ -17,12 +17,12 @@ type access uint8
 const (
 	anyone      access = iota // the Authorization header is ignored
 	visitor                   // a token is optional, but an invalid one is rejected
-	audience                  // as visitor, and the operator token is valid too
+	audience                  // like visitor, but also accepts the operator token
 	account                   // needs the token of an account
-	keeper                    // as account, and the operator token stands for social.Operators
-	worker                    // as account, and a worker token is valid for its queue
+	keeper                    // like account, but the operator token acts as social.Operators
+	worker                    // like account, but also accepts a worker token for its queue
 	operator                  // needs the operator token
-	application               // as operator, and the key of an application is valid too
+	application               // like operator, but also accepts an application key
 )
 
 // authenticate returns the middleware that checks the token of a request.
@@ -37,8 +37,8 @@ func (a *api) authenticate(need access, scope social.Scope) func(huma.Context, f
 	}
 }
 
-// identify checks the token and its scope, and sets x.who to the account of the token. It
-// replaces me in the path by the id of that account.
+// identify checks the token and its scope, and sets x.who to the token's account. It replaces "me"
+// in the path with that account's id.
 func (x *exchange) identify(need access, scope social.Scope) error {
 	if err := x.authorize(need); err != nil {
 		return err
@@ -85,12 +85,12 @@ func (x *exchange) authorize(need access) error {
 	return err
 }
 
-// Apps checks the tokens that OAuth apps have for themselves.
+// Apps checks OAuth apps' own tokens, which belong to no account.
 type Apps interface {
 	AuthenticateClient(ctx context.Context, token string) (social.Identity, error)
 }
 
-// authorizeApp checks an app's own token. It belongs to no account, so the request stays a visitor's.
+// authorizeApp checks an app's own token. It belongs to no account, so the request stays anonymous.
 func (x *exchange) authorizeApp(need access, token string) error {
 	if need != visitor && need != audience || x.api.Apps == nil {
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is an app's own and belongs to no account; log in first")

@@ -12,14 +12,14 @@ import (
 	"grapevine/services/social"
 )
 
-// Background takes on what the cluster does later, as jobs of the account.
+// Background starts work that the cluster does later, as jobs of the account.
 type Background interface {
 	StartExport(ctx context.Context, who social.Identity, ref, once string) (social.Job, error)
 	OpenExport(ctx context.Context, who social.Identity, ref, job string) (content io.ReadSeekCloser, file string, err error)
 	StartImport(ctx context.Context, r io.Reader, who social.Identity, ref, kind, once string) (social.Job, error)
 }
 
-// accepted describes the reply to a request that has become a job.
+// accepted documents the reply to a request that was queued as a job.
 func (a *api) accepted() map[string]*huma.Response {
 	job := a.huma.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[social.Job](), true, "")
 	return map[string]*huma.Response{"202": {

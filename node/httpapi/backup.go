@@ -34,7 +34,7 @@ type Backups interface {
 const (
 	backupPath  = "/v1/cluster/backup"
 	restorePath = "/v1/cluster/restore"
-	// restoreTime bounds a request that restores a block.
+	// restoreTime is the timeout of a request that restores a block.
 	restoreTime = 20 * time.Second
 )
 
@@ -103,7 +103,7 @@ func (a *api) stream(need access, h func(*exchange) error, op huma.Operation) {
 		case err == nil:
 		case x.Status() != 0:
 			a.Log.Warn("stream interrupted", "request", x.ID(), "path", op.Path, "error", err)
-			panic(http.ErrAbortHandler) // a cut connection shows the client that the reply is incomplete
+			panic(http.ErrAbortHandler) // aborting the connection shows the client that the reply is incomplete
 		default:
 			x.Fail(err)
 		}
@@ -124,7 +124,7 @@ func (a *api) backup(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	// There is no timeout for the whole backup: there is one for each write.
+	// The timeout applies to each write, not to the whole backup.
 	ctx := context.WithoutCancel(x.r.Context())
 	w := x.Pace()
 	x.Header().Set("Content-Type", archive.MediaType)
@@ -184,8 +184,8 @@ func (a *api) restore(x *exchange) error {
 	return encodeJSON(x, restored)
 }
 
-// readBlock reads the body of a restore request, which may be larger than others and is
-// binary.
+// readBlock reads the body of a restore request, which is binary and may exceed the usual size
+// limit.
 func (x *exchange) readBlock() (block []byte, err error) {
 	err = x.Upload(archive.MaxFrame, func(body io.Reader) (err error) {
 		block, err = io.ReadAll(body)

@@ -38,7 +38,7 @@ func (f fakeBackups) Restore(ctx context.Context, block []byte, _ bool, _ string
 	return client.Restored{Rows: len(block)}, f.do(ctx, social.Identity{}, social.PageRequest{})
 }
 
-// serveOperator puts an API behind the server that guards it.
+// serveOperator serves an API with the gateway's HTTP server.
 func serveOperator(t *testing.T, a *api) *client.Client {
 	t.Helper()
 	s := httptest.NewUnstartedServer(a)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// discard is a ResponseWriter without noticeable cost.
+// discard is a ResponseWriter with negligible overhead.
 type discard struct{ header http.Header }
 
 func (d discard) Header() http.Header         { return d.header }

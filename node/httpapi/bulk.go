@@ -18,13 +18,13 @@ import (
 
 const bulkPath = "/v1/bulk"
 
-// maxSource bounds the bytes of the name of a source.
+// maxSource is the maximum length of a source name, in bytes.
 const maxSource = 128
 
-// Bulk takes files with the data of other systems.
+// Bulk imports files with data from other systems.
 type Bulk interface {
-	// Take calls tell with what is to be said of the lines, as it takes them. After an error,
-	// done says what was taken.
+	// Import calls onBatch with the results for the lines as it imports them. After an error, done
+	// reports what was imported.
 	Take(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, tell func([]social.BulkLine) error) (done social.BulkDone, err error)
 }
 
@@ -81,7 +81,7 @@ func (a *api) bulk(x *exchange) error {
 		}
 	}
 	connection := http.NewResponseController(x)
-	_ = connection.EnableFullDuplex() // HTTP/2 always is; tests have no connection
+	_ = connection.EnableFullDuplex() // HTTP/2 is always full duplex; tests have no connection
 	out := x.Pace()
 	x.Header().Set("Content-Type", ndjson)
 	report := func(lines []social.BulkLine) error {

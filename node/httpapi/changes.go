@@ -19,15 +19,16 @@ import (
 	"grapevine/store"
 )
 
-// ChangeFeed tells of everything that users do. Its errors are changes.ErrCursor,
-// changes.ErrDraining, store.ErrUnavailable and social.Errors.
+// ChangeFeed reports all user activity. Its errors are changes.ErrCursor, changes.ErrDraining,
+// store.ErrUnavailable and social.Errors.
 type ChangeFeed interface {
-	// Open returns a reader, which shares the changes with others of its group if one is named.
+	// Open returns a reader. If group is not empty, the changes are divided among the readers of
+	// that group.
 	Open(cursor string, f changes.Filter, group string) (ChangeReader, error)
-	// Acknowledge notes that a group has dealt with everything up to a cursor.
+	// Acknowledge records that a group has processed everything up to a cursor.
 	Acknowledge(ctx context.Context, group, cursor string) error
-	// Copy calls take with everything in a partition of this node, as it was at one moment. A since
-	// that is not zero leaves out what has not changed after it.
+	// Copy calls take for every object in a snapshot of one of this node's partitions. If since is
+	// not zero, objects that have not changed after it are omitted.
 	Copy(ctx context.Context, p store.Partition, f changes.Filter, since time.Time, take func(social.Change) error) error
 }
 
@@ -35,7 +36,7 @@ type ChangeFeed interface {
 // node stops, and with ctx's error if ctx ends first; Next may then be called again.
 type ChangeReader interface {
 	Next(ctx context.Context) ([]social.Change, error)
-	// Mark returns a line that says how far the reader is.
+	// Mark returns a line that reports the reader's position.
 	Mark() social.Change
 	Close()
 }
@@ -55,8 +56,8 @@ const changesText = "Streams every change that users make. `put` carries the cur
 	"accounts. Several changes to an object can arrive as one. `mark` is sent when you have caught up, every 15 s while idle, and " +
 	"every second while you are behind. A client is disconnected if it reads nothing for 30 s, or if its key expires or is revoked."
 
-// changeRoutes registers the change feed. Like the stream, it bypasses huma, the timeout of
-// requests and the concurrency limit.
+// changeRoutes registers the change feed. Like the stream, it bypasses huma, the request timeout
+// and the concurrency limit.
 func (a *api) changeRoutes() {
 	text, flag := &huma.Schema{Type: huma.TypeString}, &huma.Schema{Type: huma.TypeBoolean}
 	for _, t := range []reflect.Type{
@@ -91,7 +92,7 @@ type acknowledgement struct {
 	Body apitypes.Acknowledged
 }
 
-// groupRoutes registers what readers that share the changes need besides the feed.
+// groupRoutes registers the additional routes that reader groups need.
 func (a *api) groupRoutes() {
 	register(a, application, huma.Operation{
 		OperationID: "acknowledge-changes", Method: http.MethodPost, Path: changesPath + "/groups/{name}", Tags: []string{"changes"}, DefaultStatus: http.StatusNoContent,
@@ -103,7 +104,7 @@ func (a *api) groupRoutes() {
 	})
 }
 
-// followed is what a request for changes asks for.
+// changesQuery holds the parameters of a change feed request.
 type followed struct {
 	after  string
 	filter changes.Filter
@@ -159,8 +160,8 @@ func (a *api) changes(x *exchange) error {
 	return x.passChanges(reader, out, asked.once)
 }
 
-// passChanges sends changes until either end closes the stream, or the reader has everything if
-// that is enough. A client that stops reading is not an error of the node.
+// sendChanges sends changes until either end closes the stream or, if once is set, until the reader
+// has caught up. A client that stops reading is not a server error.
 func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) error {
 	ctx, patience := out.done(), heartbeat
 	if x.key != (changes.Key{}) {
@@ -200,26 +201,27 @@ func (x *exchange) passChanges(reader ChangeReader, out *lineWriter, once bool) 
 	}
 }
 
-// keyCheck is how often an idle stream checks the key of its application, and how long that may take.
+// keyCheck is how often an idle stream checks its application key, and also the timeout of that
+// check.
 const keyCheck = time.Second
 
-// keyEnded reports whether the key of the request's application has expired or was revoked. A stream
-// asks before it sends anything. While revocations cannot be read, it goes on.
+// keyInvalid reports whether the request's application key has expired or was revoked. A stream
+// checks this before it sends anything. While revocations cannot be read, the key counts as valid.
 func (x *exchange) keyEnded(ctx context.Context) bool {
 	if x.key == (changes.Key{}) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), keyCheck) // no session of the client may delay it
+	ctx, cancel := context.WithTimeout(store.WithRequest(ctx, nil), keyCheck) // the client's session must not delay the check
 	defer cancel()
 	return social.KindOf(x.api.Applications.Check(ctx, x.key)) == social.Unauthenticated
 }
 
-// isCurrent reports whether a line says that the reader has everything.
+// isCurrent reports whether a line says that the reader has caught up.
 func isCurrent(c social.Change) bool {
 	return c.Op == social.OpMark && string(c.Object) == `{"behind":0}`
 }
 
-// lineWriter writes lines of the change feed as the client wants them.
+// lineWriter writes change feed lines in the format that the client requested.
 type lineWriter struct {
 	events *eventWriter // nil for a WebSocket
 	socket *socket

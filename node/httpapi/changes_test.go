@@ -21,7 +21,7 @@ import (
 	"grapevine/store"
 )
 
-// fakeChanges opens readers that are told of alice, and then have everything.
+// fakeChanges opens readers that report changes to alice and are then caught up.
 type fakeChanges struct{ *world }
 
 func (f fakeChanges) Acknowledge(ctx context.Context, group, cursor string) error {
@@ -29,7 +29,7 @@ func (f fakeChanges) Acknowledge(ctx context.Context, group, cursor string) erro
 	return f.named(group).write(ctx, social.Identity{})
 }
 
-// Copy has alice, and no partition 13.
+// Copy returns alice, and fails for partition 13.
 func (f fakeChanges) Copy(_ context.Context, p store.Partition, only changes.Filter, since time.Time, take func(social.Change) error) error {
 	if p == 13 {
 		return store.ErrUnavailable
@@ -51,7 +51,7 @@ func (f fakeChanges) Open(cursor string, only changes.Filter, _ string) (ChangeR
 	return &fakeReader{patient: f.patient}, nil
 }
 
-// fakeReader ends when it has told everything, unless it is patient.
+// fakeReader ends after sending its lines, unless staysOpen is set.
 type fakeReader struct{ patient, told bool }
 
 func (r *fakeReader) Next(ctx context.Context) ([]social.Change, error) {
@@ -112,7 +112,8 @@ func TestTheChangeFeedHasTheFormatThatAClientAccepts(t *testing.T) {
 	}
 }
 
-// fakeApplications knows the keys gvapp_true and gvapp_false, which say whether they are public.
+// fakeApplications accepts the keys gvapp_true and gvapp_false. The suffix says whether the key is
+// public.
 type fakeApplications struct{ *world }
 
 var applicationKey = social.ApplicationKey{ID: "0a1b", Application: "warehouse", ExpiresAt: madeAt}

@@ -20,7 +20,7 @@ type Channels interface {
 	RemoveMember(ctx context.Context, who social.Identity, name, other string) error
 }
 
-// ChannelInput names a private channel, in the path.
+// ChannelInput is the path parameter of a private channel.
 type ChannelInput struct {
 	Channel string `path:"channel" maxLength:"64" doc:"The name of a private channel."`
 }

@@ -17,9 +17,9 @@ type (
 	locateReply struct{ Body apitypes.Locate }
 )
 
-// forOperatorsMore is the security of operations that everybody may ask, and that show more
-// to operators. What a visitor gets of the data is at most a sum over a whole node: what is
-// said of one partition changes with the acts of a few people.
+// optionalOperator is the security requirement of public operations that show more to operators.
+// Visitors get at most per-node totals about the data, because the statistics of one partition
+// reflect the actions of a few people.
 var forOperatorsMore = []map[string][]string{{}, {"operator": {}}}
 
 func outlinePartition(p apitypes.Partition) apitypes.Partition {
@@ -93,25 +93,25 @@ func (a *api) clusterRoutes() {
 	})
 }
 
-// Inspector provides diagnostics of the node and, through it, of the others. Its errors
-// are social.Errors.
+// Inspector provides diagnostics of this node and, through it, of the other nodes. Its errors are
+// social.Errors.
 type Inspector interface {
 	// Links measures the connection to every other node.
 	Links(ctx context.Context) apitypes.Links
 	// Load returns the node's load metrics.
 	Load(ctx context.Context) (apitypes.Load, error)
-	// Explain collects the copies of a thing from every owner.
+	// Explain collects an object's copies from every owner.
 	Explain(ctx context.Context, id string) (apitypes.Explanation, error)
-	// ExplainTo explains what a viewer may see. Anything else is as if it had never been.
+	// ExplainTo is Explain restricted to what a viewer may see. Anything else is treated as
+	// nonexistent.
 	ExplainTo(ctx context.Context, viewer social.Identity, id string) (apitypes.Explanation, error)
-	// Status is an Overview without what is for operators alone.
+	// Status is Overview without the operator-only fields.
 	Status(ctx context.Context) (apitypes.Overview, error)
-	// Overview collects reports from all nodes, on request with the partitions that they
-	// hold and digests of the rows.
+	// Overview collects reports from all nodes, optionally with their partitions and row digests.
 	Overview(ctx context.Context, partitions, digest bool) (apitypes.Overview, error)
-	// History collects the past load of all nodes, of steps that ended later than after.
+	// History collects the load history of all nodes, for the steps that ended later than after.
 	History(ctx context.Context, span string, after time.Time) apitypes.History
-	// Events collects what all nodes saw happen, the latest first.
+	// Events collects the events that all nodes observed, newest first.
 	Events(ctx context.Context) []apitypes.Event
 }
 
@@ -200,7 +200,7 @@ type (
 	historyReply  struct{ Body apitypes.History }
 )
 
-// overviewRoutes registers what one node tells of the whole cluster.
+// overviewRoutes registers the operations that report on the whole cluster.
 func (a *api) overviewRoutes() {
 	register(a, anyone, huma.Operation{
 		OperationID: "get-status", Method: http.MethodGet, Path: "/v1/cluster/status", Tags: []string{"cluster"},

@@ -8,8 +8,8 @@ import (
 	"grapevine/store"
 )
 
-// These fakes let the tests of all routes reach those of a community. What the routes do is tested
-// on whole nodes, through the client.
+// These fakes let the tests that cover all routes reach the community routes. The behaviour of
+// those routes is tested on complete nodes, through the client.
 type (
 	fakeModeration struct{ *world }
 	fakeSecurity   struct{ *world }

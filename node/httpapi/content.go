@@ -35,8 +35,8 @@ func (a *api) contentRoutes() {
 	file("get-media-preview", "preview", "Download the preview of an image or video")
 }
 
-// Cache-Control of files. The lifetime bounds how long caches serve one that was deleted or hidden;
-// after it, the ETag spares sending the file again.
+// Cache-Control values for files. The lifetime limits how long caches serve a deleted or hidden
+// file. After that, the ETag avoids sending the file again.
 const (
 	publicFile  = "public, max-age=3600"
 	privateFile = "private, max-age=3600"
@@ -56,11 +56,12 @@ func (a *api) loadFile(x *exchange, preview bool) error {
 	if c.Public {
 		caching = publicFile
 	}
-	c.ID = id // a moderator does not learn the id of a copy
+	c.ID = id // do not reveal the copy's id to the moderator
 	return x.serveContent(c, caching)
 }
 
-// inspectFile opens a file that only moderators can load. Others get absent, the error that they had.
+// inspectFile opens a file that only moderators can load. Other callers get absent, their original
+// error.
 func (a *api) inspectFile(ctx context.Context, x *exchange, preview bool, absent error) (c media.Content, err error) {
 	who := x.who
 	if x.IsOperator() {
@@ -82,8 +83,8 @@ func isContent(path string) bool {
 		strings.HasPrefix(path, "/v1/users/") && strings.Contains(path, "/exports/")
 }
 
-// serveContent sends a picture, video or sound. Nothing in it runs in the origin of the
-// API, and what is no picture, video or sound can only be saved.
+// serveContent sends an image, video or audio file. Nothing in it can run in the API's origin, and
+// any other type of file can only be downloaded.
 func (x *exchange) serveContent(c media.Content, caching string) error {
 	h := x.Header()
 	h.Set("Content-Type", c.Type)
@@ -96,13 +97,13 @@ func (x *exchange) serveContent(c media.Content, caching string) error {
 	return x.serveFile(c.ID, c.ReadSeekCloser)
 }
 
-// serveFile sends a file, or the range of it that was asked for. If the first bytes cannot be
-// read, the reply is an error like any other.
+// serveFile sends a file, or the requested range of it. If the first bytes cannot be read, the
+// reply is an ordinary error.
 func (x *exchange) serveFile(id string, file io.ReadSeeker) error {
 	h := x.Header()
 	h.Set("ETag", `"`+id+`"`)
 	if strings.Contains(x.r.Header.Get("Range"), ",") {
-		x.r.Header.Del("Range") // several at once may be answered with the whole
+		x.r.Header.Del("Range") // a multi-range request may be answered with the whole file
 	}
 	content := &watchedContent{watched{Reader: file}, file}
 	reply := &fileReply{exchange: x, body: x.Pace()}
@@ -119,19 +120,19 @@ func (x *exchange) serveFile(id string, file io.ReadSeeker) error {
 	return content.failed
 }
 
-// isShown reports whether browsers show files of a type, and run nothing in them.
+// isInlineType reports whether browsers display files of a type without running any code in them.
 func isShown(kind string) bool {
 	what, _, _ := strings.Cut(kind, "/")
 	return (what == "image" || what == "video" || what == "audio") && !strings.HasPrefix(kind, "image/svg")
 }
 
-// watched keeps the error of a failed read.
+// errReader records the error of a failed read.
 type watched struct {
 	io.Reader
 	failed error
 }
 
-// watchedContent is a file that is watched.
+// errReadSeeker is an errReader for a seekable file.
 type watchedContent struct {
 	watched
 	io.Seeker
@@ -145,11 +146,12 @@ func (c *watched) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// fileReply is a reply without a deadline as a whole. Its header waits for the first bytes.
+// fileReply is a reply without an overall deadline. Its header is delayed until the first bytes are
+// written.
 type fileReply struct {
 	*exchange
 	body   io.Writer
-	status int   // that waits; 0 for none
+	status int   // not yet sent; 0 for none
 	lost   error // of a failed write
 }
 
@@ -174,9 +176,9 @@ func (r *fileReply) Write(b []byte) (n int, err error) {
 	return n, r.lost
 }
 
-// ReadFrom implements io.ReaderFrom, for http.ServeContent: files have their own way to be sent,
-// with fewer and larger writes. They call it again with files of the system, which the kernel
-// copies to the connection.
+// ReadFrom implements io.ReaderFrom for http.ServeContent, so that stored files can send themselves
+// with fewer and larger writes. They call it again with OS files, which the kernel copies to the
+// connection.
 func (r *fileReply) ReadFrom(from io.Reader) (n int64, err error) {
 	limited, _ := from.(*io.LimitedReader)
 	if limited == nil {
@@ -198,7 +200,7 @@ func (r *fileReply) ReadFrom(from io.Reader) (n int64, err error) {
 	return io.Copy(struct{ io.Writer }{r}, from)
 }
 
-// sender is what files of this cluster implement.
+// sender is implemented by the files that the cluster stores.
 type sender interface {
 	Send(w io.Writer, n int64) (int64, error)
 }

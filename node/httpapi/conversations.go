@@ -19,7 +19,7 @@ type Conversations interface {
 	Hide(ctx context.Context, who social.Identity, id string) error
 }
 
-// ConversationInput names a conversation, in the path.
+// ConversationInput is the path parameter of a conversation.
 type ConversationInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of one of your conversations."`
 }

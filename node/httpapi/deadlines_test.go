@@ -105,8 +105,7 @@ func TestAClientThatStopsSendingIsAnsweredAndLetGo(t *testing.T) {
 	}
 }
 
-// slowTakeout works for longer than a client may be silent, between two parts of an
-// archive.
+// slowTakeout pauses between two parts of an archive for longer than a client may stall.
 type slowTakeout struct{ fakeTakeout }
 
 func (f slowTakeout) Import(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Imported, error) {
@@ -168,7 +167,7 @@ func TestMessagesOfAWebSocketClientAreIgnored(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.CloseNow()
-	for range 2 { // the opening and a post: CloseRead ends the connection at an unread message
+	for range 2 { // the opening event and a post: CloseRead closes the connection on an unread message
 		if _, _, err := conn.Read(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -10,11 +10,11 @@ import (
 	"grapevine/services/social"
 )
 
-// maxAgent bounds the bytes of a User-Agent that are looked at.
+// maxAgent is the maximum number of bytes of a User-Agent that are examined.
 const maxAgent = 512
 
-// deviceOf returns the name of the device that a request comes from: the given one, or what
-// its owner would recognize of the User-Agent.
+// deviceOf returns the name of the device that a request comes from: the given one, or else a
+// readable name derived from the User-Agent.
 func deviceOf(ctx context.Context, given string) string {
 	if given != "" {
 		return given
@@ -23,8 +23,8 @@ func deviceOf(ctx context.Context, given string) string {
 	return deviceName(agent[:min(len(agent), maxAgent)])
 }
 
-// deviceName shortens a User-Agent to the program and where it runs, such as Safari on
-// iPhone, or curl.
+// deviceName shortens a User-Agent to the program and its platform, such as "Safari on iPhone" or
+// "curl".
 func deviceName(agent string) string {
 	a := useragent.Parse(agent)
 	name, where := a.Name, a.OS

@@ -31,7 +31,7 @@ func (a *api) docsRoutes() {
 	a.plain("/docs", "The API reference as a web page", "text/html", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		html, err := page()
 		if err != nil {
-			panic(err) // the declarations that the page is made of are constant
+			panic(err) // the page is built from constant declarations
 		}
 		serveDocs(w, "text/html; charset=utf-8", html)
 	}))
@@ -115,7 +115,7 @@ func runs(text string) (out []docsRun) {
 	return out
 }
 
-// searched joins and normalizes texts for the search of the page.
+// searchText joins and normalizes strings for the page's search.
 func searched(texts []string) string {
 	return strings.ToLower(strings.ReplaceAll(strings.Join(texts, " "), "`", ""))
 }
@@ -297,7 +297,7 @@ func docsCurl(spec *huma.OpenAPI, op *huma.Operation) string {
 	return command + " -H 'Content-Type: " + slices.Min(slices.Collect(maps.Keys(op.RequestBody.Content))) + "' --data-binary @FILE"
 }
 
-// maxExample bounds the nesting depth of an example.
+// maxExample is the maximum nesting depth of an example.
 const maxExample = 4
 
 // exampleOf returns an example of a schema, with its required properties, or with all if

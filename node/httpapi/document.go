@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// document encodes the OpenAPI document. Huma declares what a node takes. What it replies is
-// declared more openly here: a later release may add members. And its lists are never null.
+// document encodes the OpenAPI document. Huma's schemas describe what a node accepts. Reply schemas
+// are relaxed here, because a later release may add members, and their lists are marked as never
+// null.
 func (a *api) document() ([]byte, error) {
 	b, err := json.Marshal(a.huma.OpenAPI())
 	if err != nil {
@@ -20,7 +21,7 @@ func (a *api) document() ([]byte, error) {
 	schemas := doc["components"].(map[string]any)["schemas"].(map[string]any)
 	visit(schemas, func(o map[string]any) {
 		if _, ok := o["patternDescription"].(string); ok {
-			delete(o, "patternDescription") // for huma's errors, and no word of OpenAPI
+			delete(o, "patternDescription") // used for huma's errors; not an OpenAPI keyword
 		}
 	})
 	seen := map[string]bool{}

@@ -10,29 +10,29 @@ import (
 	"grapevine/services/social"
 )
 
-// encodedBytes bounds the cache of encoded posts.
+// encodedBytes is the capacity of the cache of encoded posts.
 const encodedBytes = 16 << 20
 
-// PostEncoder encodes posts, and remembers the JSON of each as it was last shown: most viewers see
-// a post alike, and comparing it costs much less than encoding it. An entry is used only for an
-// equal post, so nothing needs invalidation and no viewer gets what was meant for another.
+// PostEncoder encodes posts and caches the latest JSON of each: most viewers see the same post, and
+// comparing it costs much less than encoding it. An entry is used only for an equal post, so
+// nothing needs invalidation and no viewer gets another viewer's version.
 type PostEncoder struct {
 	cache *cache.Cache[*encodedPost]
 }
 
 type encodedPost struct {
-	post atomic.Pointer[social.Post] // the latest that was equal, since services often return it again
+	post atomic.Pointer[social.Post] // the latest equal post, since services often return the same pointer
 	json []byte
 }
 
 // NewPostEncoder returns a PostEncoder with an empty cache.
 func NewPostEncoder() (*PostEncoder, error) {
-	const overhead = 768 // of an entry and its post, without texts
+	const overhead = 768 // of an entry and its post, excluding strings
 	c, err := cache.New(encodedBytes, func(_ string, e *encodedPost) uint32 { return uint32(2*len(e.json) + overhead) })
 	return &PostEncoder{c}, err
 }
 
-// Caches returns its cache by its name in metrics.
+// Caches returns the encoder's cache, keyed by its name in metrics.
 func (c *PostEncoder) Caches() map[string]cache.Measured {
 	return map[string]cache.Measured{"encoded_posts": c.cache}
 }
@@ -49,12 +49,12 @@ func (c *PostEncoder) encode(p *social.Post) ([]byte, error) {
 	}
 	e := &encodedPost{json: slices.Clip(b)}
 	e.post.Store(p)
-	c.cache.Put(p.ID, e, 0) // nothing is ever dropped
+	c.cache.Put(p.ID, e, 0) // entries are never invalidated
 	return e.json, nil
 }
 
-// page returns the reply for a page of posts. Extra has more members of the object, encoded,
-// each after a comma.
+// page returns the reply for a page of posts. Extra holds additional encoded members of the object,
+// each preceded by a comma.
 func (c *PostEncoder) page(p social.Page[*social.Post], extra string) (*rawReply, error) {
 	items := make([][]byte, len(p.Items))
 	size := 2*(len(p.Next)+len(p.Prev)) + len(extra) + 128 // cursors grow when they are sealed

@@ -48,7 +48,7 @@ func BenchmarkPostJSON(b *testing.B) {
 		b.Fatal(err)
 	}
 	posts := []*social.Post{typical(), typical()}
-	posts[1].Tags, posts[1].Entities = posts[0].Tags, posts[0].Entities // as from the cache of posts
+	posts[1].Tags, posts[1].Entities = posts[0].Tags, posts[0].Entities // shared, as in the post cache
 	for name, encode := range map[string]func(*social.Post) ([]byte, error){
 		"encoded": func(p *social.Post) ([]byte, error) { return social.JSON(p) }, "cached": c.encode,
 	} {

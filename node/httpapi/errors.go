@@ -83,9 +83,8 @@ func transform(_ huma.Context, _ string, v any) (any, error) {
 	return p, nil
 }
 
-// problemError converts one of huma's error details. It adds a missing property to the
-// location, since huma has it only in the message, and describes the time format without
-// Go's terms.
+// problemError converts one of huma's error details. It adds the name of a missing property to the
+// location, since huma has it only in the message, and describes the time format without Go jargon.
 func problemError(e *huma.ErrorDetail) apitypes.ProblemError {
 	location := e.Location
 	var missing string

@@ -9,8 +9,8 @@ import (
 	"grapevine/node/front/console"
 )
 
-// WriteHeader implements http.ResponseWriter. JSON in reply to a GET gets an ETag, so its header
-// waits for the body, all of which must come with the first Write.
+// WriteHeader implements http.ResponseWriter. A JSON reply to a GET gets an ETag, so its header is
+// delayed until the body is written. The whole body must come in the first Write.
 func (x *exchange) WriteHeader(status int) {
 	x.awaitsETag = status == http.StatusOK && x.Status() == 0 && x.Header().Get("Content-Type") == "application/json" &&
 		(x.r.Method == http.MethodGet || x.r.Method == http.MethodHead)
@@ -34,12 +34,12 @@ func (x *exchange) Write(b []byte) (int, error) {
 	return x.Exchange.Write(b)
 }
 
-// writeETag sends the header of a reply with this body, or 304 if the client has the body already.
-// Every node gives a body the same ETag. It is weak, because the body may be compressed.
+// writeETag sends the header of a reply with this body, or 304 if the client already has the body.
+// Every node computes the same ETag for a body. It is weak, because the body may be compressed.
 func (x *exchange) writeETag(body []byte) {
 	sum := xxh3.Hash128(body).Bytes()
 	h, tag, status := x.Header(), `"`+hex.EncodeToString(sum[:])+`"`, http.StatusOK
-	h.Set("Cache-Control", "private, no-cache") // a browser may keep it, and asks each time
+	h.Set("Cache-Control", "private, no-cache") // a browser may cache it, but must revalidate
 	h.Set("ETag", "W/"+tag)
 	if console.Matches(x.r.Header.Get("If-None-Match"), tag) {
 		status = http.StatusNotModified

@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-// streamed has the data of each kind of event.
+// eventTypes lists each kind of stream event with its data.
 var streamed = []struct {
 	kind   live.Kind
 	schema string

@@ -21,7 +21,7 @@ type exchange struct {
 	api *api
 	r   *http.Request // Exchange.Request
 	who social.Identity
-	key changes.Key // of the application that asks for changes; zero for an operator
+	key changes.Key // of the application that reads the change feed; zero for an operator
 
 	awaitsETag bool // the header is held back until the body is written
 }
@@ -52,9 +52,9 @@ func (a *api) Serve(g *gateway.Exchange) {
 	}
 }
 
-// reportQuota says in the reply what is left of a rate limit, in the form of
-// draft-ietf-httpapi-ratelimit-headers-12: no more than a tokens can be used in the next w
-// seconds. Earlier drafts call these r and t.
+// reportQuota adds the remaining rate limit to the reply, in the format of
+// draft-ietf-httpapi-ratelimit-headers-12: at most "a" tokens can be used in the next "w" seconds.
+// Earlier drafts call these "r" and "t".
 func (x *exchange) reportQuota(name string, q ratelimit.Quota) {
 	next := ratelimit.Seconds(q.Next)
 	x.Header().Set("RateLimit-Policy", fmt.Sprintf("%q;q=%d;w=%d", name, q.Limit, ratelimit.Seconds(q.Window)))

@@ -231,7 +231,7 @@ func TestTheTokensOfParallelRepliesAreSentTogether(t *testing.T) {
 	}
 }
 
-// slow has sign-ups and edits of a profile that take longer than a second.
+// slow makes sign-ups and profile edits take longer than a second.
 type slow struct{ fakeUsers }
 
 func (slow) Create(context.Context, social.NewUser) (social.Session, error) {

@@ -54,7 +54,7 @@ func (a *api) export(x *exchange) error {
 		return err
 	}
 	x.Header().Set("Content-Type", ndjson)
-	out := bufio.NewWriterSize(x.Pace(), 64<<10) // there is no timeout for the whole stream, but one for each write
+	out := bufio.NewWriterSize(x.Pace(), 64<<10) // the timeout applies to each write, not to the whole stream
 	var b []byte
 	err = a.Changes.Copy(context.WithoutCancel(x.r.Context()), store.Partition(p), changes.Filter{Direct: direct}, since, func(c social.Change) error {
 		b = append(appendLine(b[:0], c, true), '\n')

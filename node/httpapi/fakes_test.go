@@ -37,17 +37,17 @@ var (
 	login  = social.Session{Token: aliceToken, ExpiresAt: madeAt.Add(time.Hour), User: alice}
 )
 
-// world is a fake of all services and of the cluster. All calls except Authenticate and
-// those of the cluster go through act.
+// fakeBackend is a fake of all services and of the cluster. All calls except Authenticate and those
+// of the cluster go through onCall.
 type world struct {
 	act     func(ctx context.Context) error // nil: succeed
 	ready   bool
-	lacking []string // why no node can be spared
+	lacking []string // why no node may be restarted
 	blocked []string
 	changes client.RingChanges
 
-	followed changes.Filter // of a reader of changes
-	patient  bool           // readers of changes wait for more
+	followed changes.Filter // of the latest change reader
+	patient  bool           // change readers wait for more
 
 	who    social.Identity
 	refs   []string // of users and posts
@@ -71,13 +71,13 @@ func (w *world) write(ctx context.Context, who social.Identity) error {
 	return w.do(ctx, who, social.PageRequest{})
 }
 
-// named records the ids that a call is about.
+// recordRefs records the ids that a call refers to.
 func (w *world) named(refs ...string) *world {
 	w.refs = refs
 	return w
 }
 
-// filtered records the filter of a call.
+// recordFilter records the filter of a call.
 func (w *world) filtered(only social.PostFilter) *world {
 	w.only = only
 	return w
@@ -90,7 +90,7 @@ func (f fakeUsers) Create(ctx context.Context, in social.NewUser) (social.Sessio
 	return login, f.write(ctx, social.Identity{})
 }
 func (f fakeUsers) LogIn(ctx context.Context, _, _, _, device string) (social.Session, error) {
-	return login, f.named(device).do(ctx, social.Identity{}, social.PageRequest{}) // the token is in no row
+	return login, f.named(device).do(ctx, social.Identity{}, social.PageRequest{}) // the token is not stored in any row
 }
 func (f fakeUsers) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	return social.Page[social.LogIn]{Items: []social.LogIn{{ID: postID, Device: "a phone", Current: true}}, Next: "more"}, f.do(ctx, who, cut)

@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Filters manages the filters with which accounts hide or cover posts.
+// Filters manages the filters with which accounts hide posts or put them behind a warning.
 type Filters interface {
 	List(ctx context.Context, who social.Identity) ([]social.ContentFilter, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.ContentFilter, error)
@@ -18,7 +18,7 @@ type Filters interface {
 	Delete(ctx context.Context, who social.Identity, id string) error
 }
 
-// ContentFilterInput names one of an account's filters, in the path.
+// ContentFilterInput is the path parameter of one of an account's filters.
 type ContentFilterInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of one of your filters."`
 }

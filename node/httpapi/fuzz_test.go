@@ -11,8 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// No request makes a handler panic or causes an internal error. Every refusal is a
-// problem, and the session token of every reply can be used again.
+// No request makes a handler panic or causes an internal error. Every error reply is a problem
+// document, and the session token of every reply is valid in a later request.
 func FuzzRequest(f *testing.F) {
 	session := new(store.Request).Token()
 	f.Add("GET", "/v1/timelines/home?limit=40&cursor="+postID, session, "", "", "")
@@ -29,7 +29,7 @@ func FuzzRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, method, target, session, key, contentType, body string) {
 		r, err := http.NewRequest(method, target, strings.NewReader(body))
 		if err != nil || r.URL.Path == "" || r.URL.Path[0] != '/' {
-			return // net/http lets none such reach the API
+			return // net/http would reject such a request first
 		}
 		for name, value := range map[string]string{
 			"Authorization": "Bearer " + aliceToken, "Content-Type": contentType,

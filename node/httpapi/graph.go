@@ -10,7 +10,7 @@ import (
 	"grapevine/services/social"
 )
 
-// PairInput names two accounts, in the path.
+// PairInput is the path parameters of two accounts.
 type PairInput struct {
 	UserInput
 	Other string `path:"other" maxLength:"64" doc:"A user ID, an @name, or me."`
@@ -65,7 +65,7 @@ func (a *api) path(ctx context.Context, in *PairInput) (*pathReply, error) {
 	return &pathReply{apitypes.Path{Path: users}}, err
 }
 
-// act registers an operation of one account on another.
+// relationAction registers an operation of one account on another.
 func (a *api) act(method, id, how string, tags []string, summary string, do func(ctx context.Context, who social.Identity, ref, other string) error) {
 	register(a, account, huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/users/{user}/" + how + "/{other}", Tags: tags,

@@ -56,15 +56,15 @@ type Config struct {
 	Inspector     Inspector
 	Gateway       *gateway.Gateway
 	Encoder       *PostEncoder
-	// Apps, when not nil, lets the token of an app without an account read what is public.
+	// Apps, when not nil, lets an app's own token, which has no account, read public data.
 	Apps Apps
 	// Faults, when not nil, mounts POST /v1/unsafe/faults.
 	Faults Faults
-	// SealKey is the key, the same on all nodes, from which that of cursors and event ids is
-	// derived. Nil means a random one.
+	// SealKey is the key from which the encryption key for cursors and event ids is derived. It
+	// must be the same on all nodes. Nil means a random one.
 	SealKey []byte
-	// Log receives errors; nil means slog.Default(). Tokens, passwords and texts of users
-	// are never logged.
+	// Log receives errors; nil means slog.Default(). Tokens, passwords and user content are never
+	// logged.
 	Log *slog.Logger
 	// Metrics is served at /metrics. Nil means a new registry.
 	Metrics *prometheus.Registry
@@ -72,7 +72,7 @@ type Config struct {
 	Process prometheus.Gatherers
 }
 
-// MaxBody bounds the bytes of a request body, except for uploads.
+// MaxBody is the maximum size of a request body in bytes, except for uploads.
 const MaxBody = 64 << 10
 
 // api is the handler. Its fields are set by New and not changed after.
@@ -82,7 +82,7 @@ type api struct {
 
 	mux       *http.ServeMux
 	huma      huma.API
-	setUp     func()                 // registers the routes at the first request: that takes longer than the rest of a node's start
+	setUp     func()                 // registers the routes on the first request, because that takes longer than the rest of node startup
 	openapi   func() ([]byte, error) // generated on first use
 	profiling sync.Mutex             // held while a profile is recorded
 	seals     seals

@@ -11,8 +11,8 @@ import (
 	"grapevine/store"
 )
 
-// Insights counts what the community does, by day, week or month, and says of how many partitions
-// the figures are.
+// Insights counts community activity by day, week or month, and reports how many partitions the
+// counts cover.
 type Insights interface {
 	Insights(ctx context.Context, by string) (social.Insights, store.Coverage, error)
 }

@@ -14,13 +14,13 @@ import (
 	"grapevine/services/social"
 )
 
-// Jobs keeps the queues of accounts.
+// Jobs manages the job queues of accounts.
 type Jobs interface {
 	Add(ctx context.Context, who social.Identity, in social.NewJob) (social.Job, error)
 	AddBatch(ctx context.Context, who social.Identity, queue, once string, jobs []social.NewJob) ([]social.Job, error)
 	Lease(ctx context.Context, who social.Identity, queue string, most int, lease, wait time.Duration) ([]social.LeasedJob, error)
 	Complete(ctx context.Context, who social.Identity, id, lease string, result json.RawMessage) (social.Job, error)
-	// Fail returns the job to its queue after a pause, by default a longer one each time.
+	// Fail returns the job to its queue after a delay, which by default grows with each attempt.
 	Fail(ctx context.Context, who social.Identity, id, lease, why string, pause *time.Duration) (social.Job, error)
 	GiveUp(ctx context.Context, who social.Identity, id, lease, why string) (social.Job, error)
 	Snooze(ctx context.Context, who social.Identity, id, lease string, pause time.Duration) (social.Job, error)
@@ -46,22 +46,22 @@ type Jobs interface {
 	RevokeToken(ctx context.Context, who social.Identity, queue, id string) error
 }
 
-// QueueInput names a queue, in the path.
+// QueueInput is the path parameter of a queue.
 type QueueInput struct {
 	Queue string `path:"queue" maxLength:"64" doc:"The name of one of your queues: 1 to 64 characters from a-z, A-Z, 0-9, period, - and _. A queue is created with its first job. Names that start with \"grapevine.\" are reserved."`
 }
 
-// OnceInput is the Idempotency-Key of a request that makes jobs.
+// OnceInput is the Idempotency-Key of a request that creates jobs.
 type OnceInput struct {
 	Once string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, returns the original job in its current state. Keys are kept for at least two days."`
 }
 
-// JobInput names a job, in the path.
+// JobInput is the path parameter of a job.
 type JobInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of one of your jobs."`
 }
 
-// ScheduleInput names a schedule of a queue, in the path.
+// ScheduleInput is the path parameter of a queue's schedule.
 type ScheduleInput struct {
 	QueueInput
 	Name string `path:"name" maxLength:"64" doc:"The name of a schedule. The same rules apply as for queue names."`
@@ -90,7 +90,8 @@ const (
 		"run twice: a worker can lose its connection before completing it, and both sides of a network split can lease it. "
 )
 
-// isLease reports whether a request waits for jobs, as long as its client wants.
+// isLease reports whether a request leases jobs, which it may wait for as long as its client
+// chooses.
 func isLease(r *http.Request) bool {
 	return r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, queuesPath) && strings.HasSuffix(r.URL.Path, leaseEnd)
 }

@@ -10,8 +10,8 @@ import (
 	"grapevine/services/social"
 )
 
-// AccessKeys manages the keys with which programs act for accounts at the object store. Its own
-// port serves all else of that.
+// AccessKeys manages the keys with which programs access the object store on behalf of accounts.
+// The rest of the object store is served on its own port.
 type AccessKeys interface {
 	NewKey(ctx context.Context, who social.Identity, ref, description, once string) (social.AccessKey, error)
 	Keys(ctx context.Context, who social.Identity, ref string) (social.Page[social.AccessKey], error)

@@ -21,12 +21,12 @@ type Lists interface {
 	Remove(ctx context.Context, who social.Identity, id, ref string) error
 }
 
-// ListInput names a list, in the path.
+// ListInput is the path parameter of a list.
 type ListInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of one of your lists."`
 }
 
-// ListMemberInput names a member of a list, in the path.
+// ListMemberInput is the path parameters of a list member.
 type ListMemberInput struct {
 	ListInput
 	User string `path:"user" maxLength:"64" doc:"A user ID, an @name, or me."`

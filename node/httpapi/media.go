@@ -18,10 +18,10 @@ import (
 	"grapevine/services/social"
 )
 
-// formBytes bounds what a multipart upload has besides the file.
+// formBytes is the maximum size of a multipart upload, excluding the file.
 const formBytes = 64 << 10
 
-// MediaInput names something uploaded, in the path.
+// MediaInput is the path parameter of an uploaded file.
 type MediaInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of the upload."`
 }
@@ -104,7 +104,7 @@ func (a *api) mediaRoutes() {
 	}
 }
 
-// isMediaUpload reports whether the body of a request is a picture, video or sound.
+// isMediaUpload reports whether the body of a request is an image, video or audio file.
 func isMediaUpload(r *http.Request) bool {
 	return r.Method == http.MethodPost && r.URL.Path == "/v1/media" ||
 		r.Method == http.MethodPut && (r.URL.Path == communityPicturePath || strings.HasSuffix(r.URL.Path, "/avatar") || strings.HasSuffix(r.URL.Path, "/header"))
@@ -144,8 +144,8 @@ func (a *api) setPicture(x *exchange, place media.Place) error {
 	return encodeJSON(x, u)
 }
 
-// upload passes the file in the request's body to take, and its description. If that comes
-// after the file in a form, it is passed to describe.
+// upload passes the file in the request's body, and its description, to take. A description that
+// follows the file in a form is passed to describe.
 func (x *exchange) upload(description string, take func(context.Context, io.Reader, string) error, describe func(context.Context, string) error) error {
 	ctx := context.WithoutCancel(x.r.Context())
 	most := x.api.Media.MaxBytes() + formBytes
@@ -159,7 +159,7 @@ func (x *exchange) upload(description string, take func(context.Context, io.Read
 	})
 }
 
-// takeForm is upload for a body of a type.
+// readUpload implements upload for a body with the given content type.
 func takeForm(contentType string, body io.Reader, description string, take func(io.Reader, string) error, describe func(string) error) error {
 	kind, parameters, _ := mime.ParseMediaType(contentType)
 	if kind != "multipart/form-data" {

@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// fakeMedia keeps nothing. It describes an upload by its content.
+// fakeMedia stores nothing. It describes an upload by its content.
 type fakeMedia struct{ *world }
 
 func (f fakeMedia) Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error) {
@@ -78,7 +78,7 @@ func TestAnUploadIsAFormOrTheBytesAlone(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		query  string
-		parts  []string // of a form, or the bytes alone
+		parts  []string // of a form, or the raw bytes
 		status int
 		want   string
 	}{

@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// Moderation takes reports and the acts of moderators. It checks who's role.
+// Moderation handles reports and moderator actions. It checks the caller's role.
 type Moderation interface {
 	Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error)
 	Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error)
@@ -29,7 +29,7 @@ type Moderation interface {
 	Configure(ctx context.Context, who social.Identity, in social.SettingsPatch) (social.Settings, error)
 	Community(ctx context.Context) (social.Community, error)
 	Describe(ctx context.Context, who social.Identity, in social.CommunityPatch) (social.Community, error)
-	// SetCommunityPicture removes the picture if file is nil.
+	// SetCommunityPicture removes the image if file is nil.
 	SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error)
 	Filters(ctx context.Context, who social.Identity) ([]social.Filter, error)
 	AddFilter(ctx context.Context, who social.Identity, in social.NewFilter) (social.Filter, error)
@@ -44,7 +44,7 @@ type Repeatable struct {
 	Key string `header:"Idempotency-Key" maxLength:"128" doc:"Any string you choose. Repeating a request with the same key, on any node, has no further effect. Keys are kept for at least two days."`
 }
 
-// moderating declares an operation under /v1/moderation.
+// moderationOp declares an operation under /v1/moderation.
 func moderating(id, method, path, summary string) huma.Operation {
 	return huma.Operation{
 		OperationID: id, Method: method, Path: "/v1/moderation/" + path, Tags: []string{"moderation"}, Summary: summary,

@@ -43,7 +43,7 @@ func TestTheCommittedOpenAPIDocumentIsCurrent(t *testing.T) {
 	}
 }
 
-// Programs that generate clients from the document, and `redocly lint`, insist on these.
+// Client generators and `redocly lint` require these properties.
 func TestTheDocumentIsOneToGenerateClientsFrom(t *testing.T) {
 	t.Parallel()
 	a, _ := newAPI(t, nil)
@@ -304,7 +304,7 @@ func checkSchema(t *testing.T, a *api, op documented, rec *httptest.ResponseReco
 	}
 }
 
-// eventsIn returns server-sent events in the form that a WebSocket has.
+// eventsIn parses server-sent events into the form that they have on a WebSocket.
 func eventsIn(t *testing.T, body string) (all []any) {
 	t.Helper()
 	for text := range strings.SplitSeq(strings.TrimSpace(body), "\n\n") {
@@ -361,7 +361,7 @@ var junkJSON = []string{
 	`{"text":"` + strings.Repeat("x", MaxBody) + `"}`,
 }
 
-// nonsense returns a request to an operation with anything invalid.
+// randomRequest returns a request to an operation in which any part may be invalid.
 func nonsense(random *rand.Rand, op documented) *http.Request {
 	pick := func(from []string) string { return from[random.IntN(len(from))] }
 	segment := pick(junk)

@@ -63,7 +63,7 @@ func groups() (all []*huma.Tag) {
 	return all
 }
 
-// schemaPrefix begins the references to schemas in the OpenAPI document.
+// schemaPrefix is the prefix of schema references in the OpenAPI document.
 const schemaPrefix = "#/components/schemas/"
 
 // humaConfig returns huma's configuration, without its documentation pages, which load
@@ -105,7 +105,7 @@ func encodeJSON(w io.Writer, v any) error {
 // encoding/json. Huma has one setting for the whole process.
 var exactNames = sync.OnceFunc(func() { huma.ValidateStrictCasing = true })
 
-// schemaName names schemas as huma does, but that of Page[User] is UserPage.
+// schemaName names schemas as huma does, except that Page[User] becomes UserPage.
 func schemaName(t reflect.Type, hint string) string {
 	name := huma.DefaultSchemaNamer(t, hint)
 	if item, ok := strings.CutPrefix(name, "Page"); ok {
@@ -168,7 +168,7 @@ func register[I, O any](a *api, need access, op huma.Operation, h func(context.C
 	huma.Register(a.huma, op, handling(h))
 }
 
-// handling returns a handler that also seals the cursors of lists and converts errors.
+// wrapHandler returns a handler that also seals list cursors and converts errors.
 func handling[I, O any](h func(context.Context, *I) (*O, error)) func(context.Context, *I) (*O, error) {
 	return func(ctx context.Context, in *I) (*O, error) {
 		x := exchangeOf(ctx)
@@ -213,8 +213,8 @@ func usualErrors(op *huma.Operation, need access, hasBody bool) []int {
 	return statuses
 }
 
-// isWrite reports whether an operation must change rows to succeed. Logging in and renewing
-// a token need not: the token is verified by its signature alone, as is the code of a reset.
+// isWrite reports whether an operation must change rows to succeed. Logging in and renewing a token
+// need not: a token, like a password reset code, is verified by its signature alone.
 func isWrite(op *huma.Operation) bool {
 	return op.Method != http.MethodGet && op.OperationID != "log-in" && op.OperationID != "renew-session" && op.OperationID != "ask-for-reset"
 }
@@ -266,7 +266,7 @@ func describe(op *huma.Operation, need access) {
 	reply.Headers = headers
 }
 
-// describeTag documents that the reply to a GET has a tag, and that 304 takes its place.
+// describeTag documents the ETag of a GET reply, and the 304 that may replace the reply.
 func describeTag(op *huma.Operation) {
 	if op.Method != http.MethodGet || !strings.HasPrefix(op.Path, "/v1/") {
 		return

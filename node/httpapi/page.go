@@ -21,7 +21,7 @@ type rawReply struct {
 
 func raw(body []byte) *rawReply { return &rawReply{Body: body} }
 
-// objectEnd ends the body of every rawReply with cursors.
+// objectEnd is the suffix of the body of every rawReply with cursors.
 const objectEnd = "}\n"
 
 // rawPage returns a page, encoded up to objectEnd and without its cursors.
@@ -57,19 +57,19 @@ func page[T any](p social.Page[T], err error) (*pageReply[T], error) {
 	return &pageReply[T]{p}, err
 }
 
-// whole returns a list that has one page.
+// whole returns a complete list as one page.
 func whole[T any](items []T, err error) (*pageReply[T], error) {
 	return page(social.Page[T]{Items: items}, err)
 }
 
-// gatheredReply is a page for which all partitions were asked.
+// gatheredReply is a page that was gathered from all partitions.
 type gatheredReply[T any] struct{ Body apitypes.Gathered[T] }
 
 func gathered[T any](p social.Page[T], shards store.Coverage, err error) (*gatheredReply[T], error) {
 	return &gatheredReply[T]{apitypes.Gathered[T]{Page: p, Shards: shards}}, err
 }
 
-// bodyReply is one thing that huma encodes.
+// bodyReply is a single value that huma encodes.
 type bodyReply[T any] struct{ Body T }
 
 func with[T any](body T, err error) (*bodyReply[T], error) { return &bodyReply[T]{body}, err }
@@ -91,6 +91,6 @@ func appendText(b []byte, name, text string) []byte {
 	if text == "" {
 		return b
 	}
-	b, _ = jsontext.AppendQuote(append(b, `,"`+name+`":`...), text) // replaces what is not UTF-8
+	b, _ = jsontext.AppendQuote(append(b, `,"`+name+`":`...), text) // replaces invalid UTF-8
 	return b
 }

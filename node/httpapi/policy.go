@@ -60,7 +60,7 @@ var cors = gateway.CORS{
 	}, ", "),
 }
 
-// isVersioned reports whether a path belongs to the API proper, unlike probes, docs and the console.
+// isVersioned reports whether a path belongs to the /v1 API, unlike probes, docs and the console.
 func isVersioned(path string) bool { return strings.HasPrefix(path, "/v1/") }
 
 // isLive reports whether a path is that of a stream that lasts until one side ends it.
@@ -72,8 +72,8 @@ func isProbe(path string) bool {
 	return path == "/healthz" || path == "/readyz" || path == "/metrics"
 }
 
-// checksPassword reports whether a request hashes a password, for which it waits in a queue
-// that has a bound of its own.
+// checksPassword reports whether a request hashes a password, and so waits in a queue that has its
+// own limit.
 func checksPassword(r *http.Request) bool {
 	switch r.Method + " " + r.URL.Path {
 	case "POST /v1/users", "POST /v1/sessions", "POST /v1/appeals":

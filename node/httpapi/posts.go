@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-// PostInput names a post, in the path.
+// PostInput is the path parameter of a post.
 type PostInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of a post."`
 }
@@ -69,7 +69,8 @@ type createPostReply struct {
 	Body     any    // the post, or the job that publishes it
 }
 
-// NewPost is the body of POST /v1/posts. The client has one method for now, and one for later.
+// NewPost is the body of POST /v1/posts. The client has separate methods for immediate and
+// scheduled posts.
 type NewPost struct {
 	social.NewPost
 	// These replace the embedded fields, to tell an omitted member from false or empty.
@@ -84,7 +85,7 @@ type NewPostInput struct {
 	Body NewPost
 }
 
-// Resolve implements huma.Resolver: a post has a text or media.
+// Resolve implements huma.Resolver: a post must have text or media.
 func (in *NewPostInput) Resolve(huma.Context) []error {
 	if in.Body.Text != "" || len(in.Body.Media) > 0 {
 		return nil
@@ -112,7 +113,7 @@ func (a *api) createPost(ctx context.Context, in *NewPostInput) (*createPostRepl
 	return &createPostReply{http.StatusCreated, "/v1/posts/" + post.ID, post}, nil
 }
 
-// hostOf returns the host that a request came to.
+// hostOf returns the host that a request was sent to.
 func hostOf(ctx context.Context) string {
 	_, host, _ := strings.Cut(exchangeOf(ctx).Origin(), "://")
 	return host

@@ -11,7 +11,7 @@ import (
 	"grapevine/node/front/gateway"
 )
 
-// maxProfile bounds the duration of a profile.
+// maxProfile is the maximum duration of a profile.
 const maxProfile = time.Minute
 
 // profileRoutes registers the profiles of net/http/pprof for the operator, for `go tool
@@ -58,7 +58,7 @@ func (a *api) profile(take http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// profileTime parses ?seconds= as pprof does, and bounds it.
+// profileTime parses ?seconds= as pprof does, and enforces the maximum.
 func profileTime(q url.Values) (time.Duration, error) {
 	text := q.Get("seconds")
 	if text == "" {

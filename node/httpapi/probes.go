@@ -82,7 +82,7 @@ func (a *api) plain(path, summary, contentType string, h http.Handler) {
 func (a *api) serveOpenAPI(w http.ResponseWriter, _ *http.Request) {
 	document, err := a.openapi()
 	if err != nil {
-		panic(err) // the declarations that the document is made of are constant
+		panic(err) // the document is built from constant declarations
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Write(document) //nolint:errcheck // the client went away

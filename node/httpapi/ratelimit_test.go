@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// refusedAfter returns the number of attempts, at most most, before one is refused, and
-// the refusal.
+// refusedAfter makes up to most attempts. It returns the number made before one was rejected, and
+// the rejection.
 func refusedAfter(most int, attempt func(i int) *httptest.ResponseRecorder) (int, *httptest.ResponseRecorder) {
 	for i := range most {
 		if rec := attempt(i); rec.Code == http.StatusTooManyRequests {

@@ -12,15 +12,15 @@ import (
 
 // Two entries of scopeOperations are not scopes.
 const (
-	// noApps are operations that need a log-in. They manage credentials, or create something that
+	// noApps marks operations that need a login. They manage credentials, or create something that
 	// would give access beyond a token's scopes or after its revocation.
 	noApps social.Scope = ""
-	// anyScope are operations that every token may call, or whose service checks the scope.
+	// anyScope marks operations that every token may call, or whose service checks the scope.
 	anyScope social.Scope = "*"
 )
 
-// scopeOperations lists, for each scope, the ids of the operations for which the token of an OAuth
-// app needs it. An operation that is missing here is closed to apps, and fails a test.
+// scopeOperations lists, for each scope, the ids of the operations that require it of an OAuth
+// app's token. An operation that is missing here is closed to apps, and fails a test.
 var scopeOperations = map[social.Scope]string{
 	anyScope:  "log-out stream",
 	"profile": "get-current-session",

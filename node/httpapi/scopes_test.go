@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-// scopedTokens takes a list of scopes for a token that alice gave to an app.
+// scopedTokens treats a list of scopes as a token that alice granted to an app.
 type scopedTokens struct{ fakeUsers }
 
 func (scopedTokens) Authenticate(_ context.Context, token string) (social.Identity, error) {

@@ -14,12 +14,13 @@ import (
 	"grapevine/services/social"
 )
 
-// seals encrypts the places in lists and streams that clients keep and send back: cursors
-// and the ids of events. They may name things, or count writes, that the client must not
-// learn of. Every node opens what another has sealed.
+// seals encrypts the positions in lists and streams that clients keep and send back: cursors and
+// event ids. They may reveal objects or write counts that the client must not see. Any node can
+// decrypt what another has sealed.
 type seals struct{ cipher *subtle.AESSIV }
 
-// sealed begins a sealed text. No text of a build that did not seal begins like this.
+// sealed is the prefix of a sealed string. No unsealed string from an earlier build has this
+// prefix.
 const sealed = "1."
 
 func newSeals(key []byte) (seals, error) {
@@ -35,8 +36,8 @@ func newSeals(key []byte) (seals, error) {
 	return seals{cipher}, err
 }
 
-// seal returns a text that open accepts for the same use. Equal texts are sealed alike, so
-// that a client sees when a cursor repeats.
+// seal returns a string that open accepts for the same use. It is deterministic, so that a client
+// can see when a cursor repeats.
 func (s seals) seal(text, use string) string {
 	if text == "" {
 		return text
@@ -48,8 +49,8 @@ func (s seals) seal(text, use string) string {
 	return sealed + base64.RawURLEncoding.EncodeToString(b)
 }
 
-// open returns the text that was sealed for a use, and false if there is none. Earlier
-// builds did not seal: what they gave out is returned as it is.
+// open decrypts a string that was sealed for a use, and returns false if that fails. Unsealed
+// strings from earlier builds are returned unchanged.
 func (s seals) open(text, use string) (string, bool) {
 	encoded, isSealed := strings.CutPrefix(text, sealed)
 	if !isSealed {
@@ -63,15 +64,16 @@ func (s seals) open(text, use string) (string, bool) {
 	return string(b), err == nil
 }
 
-// pageOf returns the use of the cursors of a list. It is the same for all accounts and for
-// both spellings of a user, so that a client may log in between two pages. It names the
-// post of a thread: among one's own replies, a cursor would tell when a hidden one was made.
+// pageOf returns the use for which a list's cursors are sealed. It is the same for all accounts and
+// for both spellings of a user, so that a client may log in between two pages. It includes the post
+// of a thread: otherwise a client could use the cursor on its own replies to find out when a hidden
+// reply was made.
 func (x *exchange) pageOf() string { return "page\x00" + x.Route() + "\x00" + x.r.PathValue("id") }
 
-// eventOf is the use of the ids of events.
+// eventOf is the use for which event ids are sealed.
 const eventOf = "event"
 
-// listed is the input of a list.
+// listInput is the input of a list operation.
 type listed interface{ openCursor(x *exchange) error }
 
 func (p *Paging) openCursor(x *exchange) error {
@@ -85,7 +87,8 @@ func (p *Paging) openCursor(x *exchange) error {
 	return nil
 }
 
-// list is the reply of a list. Its cursors are readable until register completes it, which seals them.
+// list is the reply of a list operation. Its cursors are plain text until register calls complete,
+// which seals them.
 type list interface{ complete(x *exchange) }
 
 func (p *pageReply[T]) complete(x *exchange) { sealPage(x, &p.Body) }

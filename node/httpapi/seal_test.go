@@ -150,7 +150,7 @@ func TestTheIdOfAnEventTellsNothingAndResumesAStreamOnAnyNode(t *testing.T) {
 		return "1." + id
 	}
 	id := first(two, first(one, "7"))
-	if got, ok := one.seals.open(id, eventOf); !ok || got != "AQAQ7" { // fakeStream puts AQ before what it resumes
+	if got, ok := one.seals.open(id, eventOf); !ok || got != "AQAQ7" { // fakeStream prepends AQ to the id that it resumes from
 		t.Errorf("the other node resumed after %q, %t", got, ok)
 	}
 	rec := send(two, "GET", "/v1/stream?channels=public&last_event_id="+id[:len(id)-2], "")

@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Security keeps accounts from being lost, and from being taken.
+// Security manages account recovery and protection against takeover.
 type Security interface {
 	Security(ctx context.Context, who social.Identity, ref string) (social.Security, error)
 	SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error
@@ -25,24 +25,24 @@ type Security interface {
 	Suspension(ctx context.Context, username, password string) (social.Identity, string, error)
 }
 
-// CodeInput has a code, in the path.
+// CodeInput is the path parameter of a code.
 type CodeInput struct {
 	Code string `path:"code" maxLength:"128"`
 }
 
-// ProofInput is the input of what a token alone may not do.
+// ProofInput is the input of operations for which a token alone is not enough.
 type ProofInput struct {
 	UserInput
 	Body apitypes.Proof
 }
 
-// The paths that codes follow.
+// Path prefixes that are followed by a secret code.
 const (
 	resetsPath        = "/v1/password-resets/"
 	confirmationsPath = "/v1/email-confirmations/"
 )
 
-// loggedPath returns the path of a request without a code that opens an account.
+// loggedPath returns the path of a request with any secret code masked.
 func loggedPath(r *http.Request) string {
 	for _, path := range []string{resetsPath, confirmationsPath} {
 		if strings.HasPrefix(r.URL.Path, path) {

@@ -16,7 +16,8 @@ type Users interface {
 	Create(ctx context.Context, in social.NewUser) (social.Session, error)
 	LogIn(ctx context.Context, username, password, code, device string) (social.Session, error)
 	LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error)
-	// Renew returns another token of the same log-in. Device names it if it has no name.
+	// Renew returns another token for the same login. If the login has no device name, it gets
+	// device.
 	Renew(ctx context.Context, who social.Identity, device string) (token string, expires time.Time, err error)
 	EndLogIn(ctx context.Context, who social.Identity, id string) error
 	LogOut(ctx context.Context, who social.Identity) error
@@ -25,7 +26,7 @@ type Users interface {
 	Update(ctx context.Context, who social.Identity, ref string, in social.UserPatch) (social.User, error)
 	Delete(ctx context.Context, who social.Identity, ref string) error
 	List(ctx context.Context, cut social.PageRequest) (social.Page[social.User], store.Coverage, error)
-	// GetMany returns the users of the ids in their order, without those that do not exist.
+	// GetMany returns the users with the given ids, in order, omitting those that do not exist.
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
 	SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error
 	LogOutEverywhere(ctx context.Context, who social.Identity) error
@@ -76,7 +77,7 @@ type Graph interface {
 	Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error)
 }
 
-// Publishing takes what counts against the limit on posting.
+// Publishing handles the actions that count against the posting rate limit.
 type Publishing interface {
 	// Post returns the post or, if it is scheduled or held, the job that will publish it.
 	Post(ctx context.Context, who social.Identity, in social.NewPost, at *time.Time) (*social.Post, *social.Job, error)
@@ -117,7 +118,7 @@ type Posts interface {
 	History(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[social.PostVersion], error)
 }
 
-// Media keeps the pictures, videos and sounds of posts and profiles.
+// Media stores the images, video and audio of posts and profiles.
 type Media interface {
 	Get(ctx context.Context, who social.Identity, id string) (social.Media, error)
 	Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error)
@@ -125,13 +126,14 @@ type Media interface {
 	// Open opens an original or a preview for anybody.
 	Open(ctx context.Context, id string, preview bool) (media.Content, error)
 	Inspect(ctx context.Context, id string, preview bool) (media.Content, error)
-	// RemovePicture changes the profile of who, given the account as it is now.
+	// RemovePicture removes an image from the caller's profile. User is the current state of the
+	// account.
 	RemovePicture(ctx context.Context, who social.Identity, user social.User, place media.Place) error
-	// MaxBytes is the greatest size of an upload.
+	// MaxBytes is the maximum size of an upload.
 	MaxBytes() int64
 }
 
-// Previews tells what is behind the links in posts.
+// Previews returns previews of the links in posts.
 type Previews interface {
 	Of(ctx context.Context, viewer social.Identity, id string) (social.Preview, error)
 }
@@ -141,7 +143,7 @@ type Timelines interface {
 	Home(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
 	Mentions(ctx context.Context, who social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
 	Tagged(ctx context.Context, viewer social.Identity, tag string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
-	// List returns the posts of the accounts in one of who's lists.
+	// List returns the posts of the accounts in one of the caller's lists.
 	List(ctx context.Context, who social.Identity, list string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error)
 	Public(ctx context.Context, viewer social.Identity, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], store.Coverage, error)
 }
@@ -160,8 +162,8 @@ type Cluster interface {
 	// restarted.
 	Readiness(ctx context.Context) apitypes.Readiness
 
-	// Plan returns what data a change would move, without making it. Sized says to count
-	// each partition with its size, and not all with the mean.
+	// Plan returns what data a change would move, without applying it. If sized is set, it uses the
+	// actual size of each partition instead of the mean.
 	Plan(ctx context.Context, ch apitypes.RingChanges, sized bool) (apitypes.Plan, error)
 	// Leave starts to remove this node from the ring.
 	Leave(ctx context.Context) (apitypes.Departure, error)

@@ -16,7 +16,7 @@ type (
 	renewedReply struct{ Body apitypes.Token }
 )
 
-// LogInInput names a log-in, in the path.
+// LogInInput is the path parameter of a login.
 type LogInInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of one of your logins."`
 }

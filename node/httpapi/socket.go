@@ -97,7 +97,7 @@ func (s *socket) text(frame []byte) error {
 	return s.bounded(func(ctx context.Context) error { return s.conn.Write(ctx, websocket.MessageText, frame) })
 }
 
-// beat sends a ping and waits for the pong, to detect a dead client.
+// keepAlive sends a ping and waits for the pong, to detect a dead client.
 func (s *socket) beat() error { return s.bounded(s.conn.Ping) }
 
 func (s *socket) bounded(do func(context.Context) error) error {

@@ -36,8 +36,8 @@ type Stream interface {
 
 const (
 	streamPath = "/v1/stream"
-	// heartbeat is the interval of keep-alives. The token is checked again at each, and when
-	// a log-in of its account has ended.
+	// heartbeat is the keep-alive interval. The token is rechecked at each keep-alive, and whenever
+	// a login of its account ends.
 	heartbeat = 15 * time.Second
 )
 
@@ -55,8 +55,8 @@ const streamText = "Events arrive as `text/event-stream` or, if the request upgr
 	"the ID of the token's account. A comment is sent every 15 s to keep the connection open. A client that reads nothing for 30 s is " +
 	"disconnected."
 
-// streamRoutes registers the stream. It bypasses huma, the timeout of requests and the
-// concurrency limit.
+// streamRoutes registers the stream. It bypasses huma, the request timeout and the concurrency
+// limit.
 func (a *api) streamRoutes() {
 	text := &huma.Schema{Type: huma.TypeString}
 	a.stream(visitor, a.live, huma.Operation{
@@ -96,7 +96,7 @@ func (a *api) live(x *exchange) error {
 		return err
 	}
 	defer s.Close()
-	if x.loggedOut(x.r.Context()) { // it ended before s could be told
+	if x.loggedOut(x.r.Context()) { // the login ended before s could be notified
 		return gateway.NewError(gateway.Unauthorized, "Authorization", "the token is no longer valid; log in again")
 	}
 	if x.r.Method == http.MethodHead {
@@ -113,7 +113,7 @@ func (a *api) live(x *exchange) error {
 	return x.pass(s, out)
 }
 
-// typesOf returns the types of event that a query names.
+// typesOf returns the event types that a query selects.
 func typesOf(query url.Values) []string {
 	named := strings.Join(query["types"], ",")
 	if named == "" {
@@ -136,11 +136,11 @@ type eventSink interface {
 	close(reason string)
 }
 
-// pass sends the events of a stream until either end closes it. A client that stops
-// reading is not an error of the node.
+// sendEvents sends the events of a stream until either end closes it. A client that stops reading
+// is not a server error.
 func (x *exchange) pass(s Stream, out eventSink) error {
-	// Do not apply the request's session to the stream's reads: whatever wakes the stream
-	// names the writes that they must see.
+	// Do not apply the request's session to the stream's reads: each wake-up specifies the writes
+	// that they must see.
 	ctx := store.WithRequest(out.done(), nil)
 	for next := time.Now().Add(heartbeat); ; {
 		events, err := nextBefore(ctx, s, next)

@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-// MaxImport bounds the bytes of an import, most of which are those of pictures and videos.
+// MaxImport is the maximum size of an import in bytes. Images and videos make up most of one.
 const MaxImport = 2 << 30
 
 const ndjson = "application/x-ndjson"
@@ -59,7 +59,7 @@ func exportReplies() map[string]*huma.Response {
 	return map[string]*huma.Response{"200": {Description: "The account as a file.", Content: map[string]*huma.MediaType{ndjson: {}}}}
 }
 
-// takesImport describes what readImport reads.
+// takesImport documents the request that readImport reads.
 func takesImport(op huma.Operation) huma.Operation {
 	op.Parameters = []*huma.Param{userParam(), {
 		Name: "type", In: "query", Schema: &huma.Schema{Type: huma.TypeString, Enum: []any{"following", "blocks", "mutes", "lists"}},
@@ -101,7 +101,7 @@ func (a *api) importAccount(x *exchange) error {
 	return encodeJSON(x, done)
 }
 
-// isImport reports whether a request brings a file for an account.
+// isImport reports whether a request uploads a file to import into an account.
 func isImport(r *http.Request) bool {
 	return r.Method == http.MethodPost && (strings.HasSuffix(r.URL.Path, "/import") || strings.HasSuffix(r.URL.Path, "/imports"))
 }

@@ -89,7 +89,7 @@ func (a *api) timelineRoutes() {
 	}), a.publicTimeline)
 }
 
-// TagInput names a hashtag, in the path.
+// TagInput is the path parameter of a hashtag.
 type TagInput struct {
 	Tag string `path:"tag" maxLength:"65" doc:"A hashtag, with or without the #."`
 }

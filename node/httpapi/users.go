@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-// UserInput names an account, in the path.
+// UserInput is the path parameter of an account.
 type UserInput struct {
 	User string `path:"user" maxLength:"64" doc:"A user ID, an @name, or me."`
 }
@@ -68,16 +68,16 @@ func (a *api) userRoutes() {
 	})
 }
 
-// maxIDs bounds the accounts that a request may name.
+// maxIDs is the maximum number of account ids in a request.
 const maxIDs = 100
 
-// AccountIDs names accounts, in the query.
+// AccountIDs is the query parameter that lists accounts.
 type AccountIDs struct {
 	IDs []string `query:"ids,explode" maxItems:"100" doc:"Only the accounts with these IDs, repeated or comma-separated. Unknown IDs are skipped. All results are on one page."`
 }
 
-// accountIDs returns the ids of AccountIDs, and whether the parameter was given at all: an
-// empty one names nobody, but huma takes it for none.
+// accountIDs returns the ids in AccountIDs, and whether the parameter was present. An empty one
+// selects no accounts, but huma treats it as absent.
 func accountIDs(ctx context.Context) (ids []string, given bool, err error) {
 	values, given := exchangeOf(ctx).r.URL.Query()["ids"]
 	for _, some := range values {

@@ -23,12 +23,12 @@ type Webhooks interface {
 	Redeliver(ctx context.Context, who social.Identity, id, delivery string) (social.WebhookDelivery, error)
 }
 
-// WebhookInput names a webhook, in the path.
+// WebhookInput is the path parameter of a webhook.
 type WebhookInput struct {
 	ID string `path:"id" maxLength:"64" doc:"The ID of one of your webhooks."`
 }
 
-// DeliveryInput names a delivery to a webhook, in the path.
+// DeliveryInput is the path parameters of a webhook delivery.
 type DeliveryInput struct {
 	WebhookInput
 	Delivery string `path:"delivery" maxLength:"64" doc:"The ID of a delivery."`

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// A repetition is earned by ten requests, or by a tenth of a second, so that a node with
-// little load may repeat too.
+// The budget grows by one retry for every ten requests, and by one every tenth of a second, so that
+// a lightly loaded node can retry too.
 const (
 	perRequest = 0.1
 	perSecond  = 10.0
 	maxTokens  = 100.0
 )
 
-// budget bounds retries and hedges, so that they do not make a slow cluster slower.
+// budget limits retries and hedges, so that they do not make a slow cluster slower.
 type budget struct {
 	tokens float64
 	at     time.Time
@@ -30,7 +30,7 @@ func (b *budget) earn(now time.Time) {
 	b.tokens = min(b.tokens+perRequest, maxTokens)
 }
 
-// spend takes a token for a repetition, if there is one.
+// spend takes a token for a retry or hedge, if one is available.
 func (b *budget) spend(now time.Time) bool {
 	b.refill(now)
 	if b.tokens < 1 {
@@ -44,7 +44,7 @@ const (
 	window = 128 // calls from which the percentile is computed
 	step   = 16  // calls between two computations
 
-	unknownP95 = 50 * time.Millisecond // before there are enough calls
+	unknownP95 = 50 * time.Millisecond // used until there are enough calls
 	leastP95   = time.Millisecond
 	mostP95    = 500 * time.Millisecond
 )
@@ -56,8 +56,8 @@ type quantile struct {
 	high time.Duration
 }
 
-// add records a call. One that lost to its hedge does not raise the percentile: it took the
-// hedge delay plus another call, so the delay would feed on itself.
+// add records a call. A call that lost to its hedge does not raise the percentile: it took the
+// hedge delay plus another call, so the delay would keep increasing itself.
 func (q *quantile) add(took time.Duration, abandoned bool) {
 	if abandoned {
 		took = min(took, q.p95())

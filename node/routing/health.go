@@ -10,23 +10,23 @@ import (
 )
 
 const (
-	// forgiveness is the weight of the past in the average: a faster answer moves it by
-	// 1/8 of the distance. A slower one replaces it.
+	// latencySmoothing is the weight of the past in the average: a faster reply moves it by 1/8 of
+	// the distance. A slower one replaces it.
 	forgiveness = 8
 	// halfLife is the time in which the latency of a node halves while it gets no calls.
 	// Otherwise one slow answer would exclude it for as long as the others are fast.
 	halfLife = time.Second
-	// leastDelay is the minimum delay of a call, so that calls in flight count even for a
-	// node without history. Delays below it are equal.
+	// minDelay is the minimum delay of a call, so that calls in flight count even for a node
+	// without history. Delays below it are treated as equal.
 	leastDelay = time.Millisecond
-	// shunTime is how long a node is asked last after it was unreachable, stopping, out
-	// of disk space or overloaded.
+	// penaltyTime is how long a node is tried last after it was unreachable, stopping, out of disk
+	// space or overloaded.
 	shunTime = time.Second
 
 	strikesOut = 3                     // slow or lost calls in a row that eject a node
 	goodReturn = 3                     // good answers in a row that end a trial
 	slowFactor = 5                     // an answer is slow if it takes more than this multiple of the others'
-	slowFloor  = 25 * time.Millisecond // and at least this
+	slowFloor  = 25 * time.Millisecond // and at least this long
 	ejectFor   = 5 * time.Second       // doubled each time
 	ejectMost  = time.Minute
 	errorsKept = 16 // weight of the past in the error rate
@@ -37,11 +37,11 @@ type health struct {
 	latency time.Duration // as of seen
 	seen    time.Time     // of the last answer
 	calls   list.List     // when each call in flight began, oldest first
-	stood   time.Duration // the longest recent time with calls in flight and no answer, as of stoodAt
+	stood   time.Duration // the longest recent time with calls in flight and no reply, as of stallAt
 	stoodAt time.Time
 	errors  float64   // share of calls that failed or were refused, smoothed
-	shunned time.Time // it is asked last until then
-	silent  time.Time // it is assumed to answer nothing until then
+	shunned time.Time // it is tried last until then
+	silent  time.Time // it is assumed to be unresponsive until then
 
 	strikes  int       // slow or lost calls in a row
 	until    time.Time // end of the ejection
@@ -60,7 +60,7 @@ func (h *health) end(call *list.Element, now time.Time) {
 	h.calls.Remove(call)
 }
 
-// standstill returns the longest time for which the node has lately answered none of its calls.
+// longestStall returns the longest recent period in which the node answered none of its calls.
 func (h *health) standstill(now time.Time) time.Duration {
 	d := faded(h.stood, h.stoodAt, now)
 	if oldest := h.calls.Front(); oldest != nil {
@@ -69,7 +69,7 @@ func (h *health) standstill(now time.Time) time.Duration {
 	return d
 }
 
-// faded returns what is left of a duration that was noted at some time.
+// decayed returns a duration recorded at the given time, decayed until now.
 func faded(d time.Duration, at, now time.Time) time.Duration {
 	return d >> min(max(now.Sub(at)/halfLife, 0), 62)
 }
@@ -89,8 +89,8 @@ func (h *health) cost(now time.Time) time.Duration {
 	return h.delay(now) * time.Duration(h.calls.Len()+1)
 }
 
-// rank returns the node's rank. A node that is new or was ejected gets one call at a time
-// until it has answered some well.
+// rank returns the node's rank. A node that is new or was ejected gets one call at a time until
+// several calls have succeeded.
 func (h *health) rank(now time.Time) int {
 	switch {
 	case now.Before(h.until):
@@ -102,7 +102,7 @@ func (h *health) rank(now time.Time) int {
 	}
 }
 
-// note records the end of a call, and reports whether the node should be ejected.
+// record records the end of a call, and reports whether the node should be ejected.
 func (h *health) note(outcome replica.Outcome, took time.Duration, now time.Time, outlier bool) bool {
 	switch outcome {
 	case replica.Answered:
@@ -163,9 +163,9 @@ func (h *health) eject(now time.Time) {
 	h.times, h.trial, h.strikes = h.times+1, true, 0
 }
 
-// outlier reports whether a call took far longer than those to other nodes. This node is compared
-// only with those that have answered meanwhile: it seldom asks them, and the load that makes it slow
-// may have come to them too. The caller holds the mutex.
+// outlier reports whether a call took far longer than those to other nodes. The local node is only
+// compared with nodes that have replied in the meantime: it seldom calls them, and the load that
+// slows it down may have reached them too. The caller holds the mutex.
 func (r *Router) outlier(op replica.Op, node p2p.NodeID, took time.Duration, now time.Time) bool {
 	if took < slowFloor || r.busy(op, node, now) {
 		return false

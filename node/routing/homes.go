@@ -23,9 +23,9 @@ const (
 	// SettleTime is how long after a change of an account's home node the new one may lack
 	// writes that the account made elsewhere. It covers replication and the age of cached rows.
 	SettleTime = 3 * time.Second
-	// ringCheck is how often Run looks for a new ring.
+	// ringCheck is how often Run checks for a new ring.
 	ringCheck = time.Second
-	// leastPatience is the least time that a peer has to answer a ping.
+	// minPingTimeout is the minimum time that a peer has to answer a ping.
 	leastPatience = 300 * time.Millisecond
 
 	protoPing = "node/ping"
@@ -38,7 +38,7 @@ type HomesConfig struct {
 	Router    replica.Router
 	// Ring returns the current ring, or nil before there is one.
 	Ring func() *ring.Ring
-	// Zone is this node's.
+	// Zone is this node's zone.
 	Zone string
 }
 
@@ -75,7 +75,7 @@ func within(t *atomic.Pointer[time.Time], d time.Duration) bool {
 	return at != nil && time.Since(*at) < d
 }
 
-// NewHomes returns Homes, which follow the cluster while Run runs.
+// NewHomes returns a Homes, which tracks the cluster while Run is running.
 func NewHomes(cfg HomesConfig) *Homes {
 	h := &Homes{cfg: cfg}
 	h.view.Store(&homeView{})
@@ -84,7 +84,7 @@ func NewHomes(cfg HomesConfig) *Homes {
 	return h
 }
 
-// Run notes when members and owners change, until ctx ends.
+// Run records when members and owners change, until ctx ends.
 func (h *Homes) Run(ctx context.Context) {
 	updates, stop := h.cfg.Members.Updates()
 	defer stop()
@@ -133,10 +133,10 @@ func sameOwners(a, b *ring.Ring, p store.Partition) bool {
 	return a != nil && slices.EqualFunc(a.Owners(p), b.Owners(p), func(x, y p2p.NodeID) bool { return x == y && a.Zone(x) == b.Zone(y) })
 }
 
-// Of returns the owners that may serve an account, in the order in which to try them: those in
-// this node's zone first, and otherwise by a hash of the account and the owner. Homes has the
-// first of each zone, so it begins as order does. Settled reports whether the first has been
-// the first for SettleTime.
+// Of returns the owners that may serve an account, in the order in which to try them: those in this
+// node's zone first, and otherwise by a hash of the account and the owner. homes has the first
+// owner of each zone, so it starts with the same node as order. settled reports whether that node
+// has been first for SettleTime.
 func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 	v := h.view.Load()
 	if v.ring != h.cfg.Ring() {
@@ -176,15 +176,15 @@ func (h *Homes) Of(account string) (order, homes []p2p.NodeID, settled bool) {
 
 var errSilent = fmt.Errorf("%w: it does not answer", p2p.ErrUnreachable)
 
-// Call sends a request to a peer, and does not wait for one that has stopped answering. A request
-// that is not repeatable is given up only when the peer is declared dead. The error is
-// p2p.ErrLost if the peer may have received the request and gave no answer.
+// Call sends a request to a peer, and does not wait for one that has stopped responding. A request
+// that is not repeatable is abandoned only when the peer is declared dead. The error is p2p.ErrLost
+// if the peer may have received the request but did not reply.
 func (h *Homes) Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error) {
 	c := h.view.Load().peers[to].contact
 	if c == nil || within(&c.failed, shunTime) {
 		return nil, errSilent
 	}
-	// A request to a stopped process can be neither withdrawn nor given to another.
+	// A request sent to a stopped process can neither be withdrawn nor sent to another node.
 	if !repeatable && !within(&c.answered, justNow) && !h.cfg.Router.Heard(to) && !h.ping(ctx, to, c) {
 		return nil, errSilent
 	}
@@ -203,7 +203,7 @@ func (h *Homes) Call(ctx context.Context, to p2p.NodeID, protocol string, reques
 	return reply, err
 }
 
-// watch returns when a slow call has ended, or is to be given up.
+// watch returns when a slow call has ended, or should be abandoned.
 func (h *Homes) watch(call context.Context, to p2p.NodeID, c *contact, repeatable bool) {
 	tick := time.NewTicker(leastPatience)
 	defer tick.Stop()
@@ -225,7 +225,7 @@ func (h *Homes) ping(ctx context.Context, to p2p.NodeID, c *contact) bool {
 	return err == nil
 }
 
-// note records the end of a call. One that its client gave up says nothing about the peer.
+// record records the end of a call. A call that its client canceled says nothing about the peer.
 func (c *contact) note(client context.Context, err error) {
 	now := time.Now()
 	if _, refused := errors.AsType[*p2p.RemoteError](err); err == nil || refused {

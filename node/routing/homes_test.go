@@ -22,7 +22,7 @@ type roster struct {
 	list []p2p.Member
 }
 
-type members = p2p.Members // the interface has a method of its own name
+type members = p2p.Members // the interface has a method with the same name
 
 func (r roster) Members() []p2p.Member { return r.list }
 

@@ -17,7 +17,7 @@ const (
 	dead
 )
 
-// The places within a rank. A near node loses its place if it is too slow.
+// The preference levels within a rank. A near node loses its preference if it is too slow.
 const (
 	here = iota
 	near
@@ -25,16 +25,16 @@ const (
 	slow
 )
 
-// A nearer node is preferred up to three times the best cost, plus the noise of a busy
-// machine.
+// A nearer node is preferred while it costs at most three times as much as the best, plus a margin
+// for noise on a busy machine.
 const (
 	nearnessFactor = 3
 	nearnessSlack  = 5 * time.Millisecond
 )
 
-// busyWrite is how long this node may finish none of its writes before it counts as sick, not as
-// busy. A busy node gains nothing by handing its writes to another owner, however long they take:
-// it has to apply them all the same.
+// busyWrite is how long this node may go without finishing a write before it counts as unhealthy
+// rather than busy. A busy node gains nothing by handing its writes to another owner, however long
+// they take, since it has to apply them anyway.
 const busyWrite = 200 * time.Millisecond
 
 func (r *Router) busy(op replica.Op, node p2p.NodeID, now time.Time) bool {
@@ -49,8 +49,8 @@ func (r *Router) WritesHere() bool {
 	return r.of(replica.OpWrite, r.cfg.Self).rank(now) == fine && r.busy(replica.OpWrite, r.cfg.Self, now)
 }
 
-// alike is the factor within which costs count as equal: the duration of calls varies by
-// as much from one to the next.
+// equalCostFactor is the factor within which costs count as equal, since call durations vary by
+// that much anyway.
 const alike = 5 / 4.0
 
 // ranked is a candidate with its position.
@@ -121,9 +121,9 @@ func (r *Router) demote(op replica.Op, list []ranked, now time.Time) {
 	}
 }
 
-// choose moves the better of two random nodes to the front, drawn from those with the
-// rank and place of the first. If it were always the best, all callers would overload it
-// at once. Of two with similar costs it is either.
+// choose moves the better of two random nodes to the front, drawn from those with the same rank and
+// place as the first. If it always chose the best, all callers would overload that node at once. If
+// the two have similar costs, either may be chosen.
 func (r *Router) choose(list []ranked) {
 	n := 0
 	for n < len(list) && list[n].rank == list[0].rank && list[n].place == list[0].place {

@@ -32,11 +32,11 @@ type Router struct {
 	mu      sync.Mutex
 	rng     *rand.Rand
 	health  map[key]*health
-	heardOf map[p2p.NodeID]time.Time // the last answer of any kind
+	heardOf map[p2p.NodeID]time.Time // time of the last reply of any kind
 	recent  [replica.Ops]quantile
 	retries budget
-	again   uint64 // repetitions granted
-	refused uint64 // repetitions refused for lack of budget
+	again   uint64 // retries and hedges granted
+	refused uint64 // retries and hedges refused for lack of budget
 }
 
 // key is a node and a kind of operation: a node with a slow disk may still read quickly.
@@ -103,9 +103,9 @@ func (r *Router) sluggish(node p2p.NodeID, now time.Time) bool {
 	return h != nil && r.outlier(replica.OpRead, node, h.delay(now), now)
 }
 
-// heard records whether a node answers. After a node leaves a request of any kind
-// unanswered, writes prefer other nodes for shunTime or until it answers something, because
-// writes cannot be hedged as reads can. The caller holds the mutex.
+// heard records whether a node responds. After a node leaves a request of any kind unanswered,
+// writes prefer other nodes for penaltyTime or until it answers something, because writes cannot be
+// hedged as reads can. The caller holds the mutex.
 func (r *Router) heard(node p2p.NodeID, outcome replica.Outcome, now time.Time) {
 	switch write := r.of(replica.OpWrite, node); outcome {
 	case replica.Abandoned, replica.Unreachable:
@@ -115,7 +115,7 @@ func (r *Router) heard(node p2p.NodeID, outcome replica.Outcome, now time.Time) 
 	}
 }
 
-// justNow is how long an answer proves that a node is running.
+// livenessTTL is how long a reply counts as proof that a node is running.
 const justNow = 25 * time.Millisecond
 
 // Heard implements replica.Router.
@@ -138,7 +138,7 @@ func (r *Router) Ejected(op replica.Op, node p2p.NodeID) bool {
 func (r *Router) HedgeAfter(op replica.Op) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.recent[op].n < step { // too few of its own kind
+	if r.recent[op].n < step { // too few calls of this kind
 		op = replica.OpRead
 	}
 	return r.recent[op].p95()

@@ -161,7 +161,7 @@ func TestANodeKeepsWritesThatWaitLongWhileItFinishesOthers(t *testing.T) {
 		}
 		var waiting []func(replica.Outcome)
 		for round := time.Duration(0); round < 4*takes; round += commit {
-			if round > 0 { // a commit ends ten
+			if round > 0 { // one commit completes ten writes
 				for _, done := range waiting[:10] {
 					done(replica.Answered)
 				}

@@ -17,16 +17,16 @@ type Peer struct {
 	Node     p2p.NodeID
 	Op       replica.Op
 	Alive    bool
-	Latency  time.Duration // what a call is expected to take
+	Latency  time.Duration // expected duration of a call
 	InFlight int
 	Errors   float64 // share of calls that failed or were refused, smoothed
 	// EjectedUntil is when it is tried again, zero while it is not ejected.
 	EjectedUntil time.Time
-	// Trial says that it is new or was ejected, and has not proved healthy since.
+	// Trial means that it is new or was ejected, and has not proved healthy since.
 	Trial bool
 }
 
-// Snapshot returns the records of all nodes that were asked, by name and operation.
+// Snapshot returns the records of all nodes that were called, by name and operation.
 func (r *Router) Snapshot() []Peer {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,12 +15,12 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Bounds on the resources of peers and of clients that have not proved to be one.
+// Resource limits for peers and for unauthenticated clients.
 const (
 	maxConns      = 8192
 	maxHandshakes = 1024
-	// maxAddressHandshakes bounds the connections of one address (IPv6: of one /64) whose
-	// handshake has not completed, so that one stranger cannot occupy all places.
+	// maxAddressHandshakes is the maximum number of unfinished handshakes from one address (for
+	// IPv6, one /64), so that one unauthenticated client cannot use up maxHandshakes.
 	maxAddressHandshakes = 128
 	// maxPeerConns leaves room for connections from before a restart or a network failure
 	// that are not yet known to be dead.
@@ -31,9 +31,9 @@ const (
 
 var errCrowded = errors.New("libp2pnet: too many handshakes from this address")
 
-// entrance wraps libp2p's resource manager, which limits connections and streams. It also
-// limits unfinished handshakes per address, and counts refusals and strangers:
-// connections that end before their handshake has completed.
+// resourceLimiter wraps libp2p's resource manager, which limits connections and streams. It also
+// limits unfinished handshakes per address, and counts rejections and strangers (connections that
+// end before their handshake completes).
 type entrance struct {
 	network.ResourceManager
 	host *Host
@@ -113,8 +113,8 @@ func (e *entrance) finish(from netip.Prefix) {
 	}
 }
 
-// arrival is an inbound connection. libp2p calls SetPeer after the handshake, or Done
-// without it if the handshake failed.
+// connScope is the resource scope of an inbound connection. libp2p calls SetPeer after the
+// handshake, or only Done if the handshake failed.
 type arrival struct {
 	network.ConnManagementScope
 	entrance *entrance
@@ -141,8 +141,8 @@ func (a *arrival) Done() {
 	a.ConnManagementScope.Done()
 }
 
-// inquiry is an inbound stream. libp2p calls SetProtocol when both sides have agreed on a
-// protocol, or Done without it if they have not.
+// streamScope is the resource scope of an inbound stream. libp2p calls SetProtocol when both sides
+// have agreed on a protocol, or only Done if they have not.
 type inquiry struct {
 	network.StreamManagementScope
 	host   *Host
@@ -161,7 +161,7 @@ func (i *inquiry) Done() {
 	i.StreamManagementScope.Done()
 }
 
-// prefixOf returns the range of addresses that a single stranger is assumed to control.
+// prefixOf returns the range of addresses that a single client is assumed to control.
 func prefixOf(addr ma.Multiaddr) netip.Prefix {
 	ip, err := manet.ToIP(addr)
 	if err != nil {

@@ -30,9 +30,9 @@ const (
 	maxCode           = 64
 	maxFailureMessage = 4 << 10
 
-	// readStep is the memory that a payload gets before any of it has arrived.
+	// readStep is the memory allocated for a payload before any of it has arrived.
 	readStep = 64 << 10
-	// stallTimeout bounds how long a frame may take from its header to its end.
+	// stallTimeout is the maximum time from a frame's header to its end.
 	stallTimeout = 30 * time.Second
 )
 
@@ -148,8 +148,7 @@ func failure(id uint64, err error) frame {
 	return frame{kind: kindFailure, id: id, payload: payload}
 }
 
-// parseFailure is the inverse of failure. It truncates code and message to the same
-// bounds.
+// parseFailure is the inverse of failure. It truncates code and message to the same limits.
 func parseFailure(payload []byte) *p2p.RemoteError {
 	code, message, _ := bytes.Cut(payload, []byte{0})
 	return &p2p.RemoteError{

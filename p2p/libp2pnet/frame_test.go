@@ -29,7 +29,7 @@ func readFrame(data []byte) (frame, error) {
 	return newFrameReader(bytesStream{bytes.NewReader(data)}, newMetrics(nil).traffic.of("test")).next()
 }
 
-// askedReader records the size of the largest read.
+// recordingReader records the size of the largest read.
 type askedReader struct {
 	io.Reader
 	most int

@@ -45,8 +45,8 @@ func (h *Host) isBlocked(id p2p.NodeID) bool {
 	return blocked != nil && (*blocked)(id)
 }
 
-// gater makes libp2p refuse connections with peers that are kept out. It does so as soon
-// as the peer is known: before dialling, or after the security handshake.
+// gater makes libp2p reject connections with blocked or banned peers. It does so as soon as the
+// peer is known: before dialling, or after the security handshake.
 type gater struct{ h *Host }
 
 var _ connmgr.ConnectionGater = gater{}

@@ -24,10 +24,10 @@ var _ p2p.Broadcaster = (*Host)(nil)
 
 const (
 	topicPrefix = "grapevine/"
-	// maxTopics bounds the subscriptions that a peer may announce at once.
+	// maxTopics is the maximum number of subscriptions that a peer may announce at once.
 	maxTopics = 4096
-	// gossipQueue bounds the queue to each peer and to each subscriber, in messages.
-	// Beyond it messages are lost, which the metrics count.
+	// gossipQueue is the capacity of the queue to each peer and to each subscriber, in messages.
+	// Further messages are dropped and counted in the metrics.
 	gossipQueue = 2048
 	// nonceSize is the length of the unique number at the beginning of each message. It
 	// prevents a message from being dropped as a duplicate of an earlier one with the
@@ -168,7 +168,7 @@ func (t *topic) hand(from p2p.NodeID, message []byte) {
 	t.receive(from, message)
 }
 
-// gossipCounter counts gossip traffic and losses, and notices streams that end.
+// gossipCounter counts gossip traffic and losses, and detects closed streams.
 type gossipCounter struct {
 	host    *Host
 	traffic traffic

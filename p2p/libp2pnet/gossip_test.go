@@ -102,7 +102,7 @@ func TestAPeerGetsMessagesAgainAfterOneOfTheTwoGossipStreamsEnded(t *testing.T) 
 		}
 		return false
 	})
-	// One reconnect may not be enough: see strangers.
+	// One reconnect may not be enough: see peersToReconnect.
 	eventually(t, "the subscription is known again, and no reconnect is pending", func() bool { return known() && settled() })
 	n := 0
 	eventually(t, "a message arrives", func() bool {

@@ -9,14 +9,14 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// helloPatience is how long a peer whose subscriptions were forgotten has to announce them
-// again. It is longer than gossipsub waits before it opens a stream anew.
+// resubscribeTimeout is how long a peer whose subscriptions were forgotten has to announce them
+// again. It is longer than gossipsub's delay before reopening a stream.
 const helloPatience = 2 * time.Second
 
-// forget notes that gossipsub has forgotten a peer's subscriptions. It does so when its
-// stream to the peer ends. A peer announces them at the beginning of its own stream alone.
-// If only one of the two streams ended, as happens when one of two connections closes, the
-// peer would get no more messages from here, for as long as they are connected.
+// markForgotten records that gossipsub has forgotten a peer's subscriptions, which it does when its
+// stream to the peer ends. A peer announces its subscriptions only at the start of its own stream.
+// If just one of the two streams ends, as when one of two connections closes, the peer would get no
+// more messages from this node for as long as they stay connected.
 func (h *Host) forget(pid peer.ID) {
 	h.wantedMu.Lock()
 	h.forgotten[pid] = time.Now()
@@ -24,12 +24,11 @@ func (h *Host) forget(pid peer.ID) {
 	h.wakeKeeper()
 }
 
-// strangers returns the peers whose connections must begin anew, since their subscriptions
-// are still unknown. It reports whether it must be called again later. The caller holds
-// wantedMu.
+// peersToReconnect returns the peers that must be reconnected because their subscriptions are still
+// unknown. It also reports whether it must be called again later. The caller holds wantedMu.
 //
-// On a busy machine, the new connection may bring the subscriptions before gossipsub has handled
-// the end of the old one. It then forgets them again, and the peer is returned once more.
+// On a busy machine, the new connection may deliver the subscriptions before gossipsub has handled
+// the end of the old one. gossipsub then forgets them again, and the peer is returned once more.
 func (h *Host) strangers(now time.Time) (renew []peer.ID, again bool) {
 	for pid, since := range h.forgotten {
 		switch {
@@ -45,8 +44,8 @@ func (h *Host) strangers(now time.Time) (renew []peer.ID, again bool) {
 	return renew, again
 }
 
-// greeted reports whether gossip flows both ways, on a stream that the peer opened after
-// the given time.
+// resubscribed reports whether gossip streams are open in both directions and the peer opened its
+// stream after the given time.
 func (h *Host) greeted(pid peer.ID, since time.Time) bool {
 	var in, out bool
 	for _, c := range h.swarm.ConnsToPeer(pid) {

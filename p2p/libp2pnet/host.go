@@ -35,7 +35,7 @@ type Host struct {
 	blocked atomic.Pointer[func(p2p.NodeID) bool]
 
 	offences *offences
-	seldom   rate.Sometimes // for log entries that peers can cause at will
+	seldom   rate.Sometimes // rate-limits log entries that peers can trigger
 
 	ctx    context.Context // ends when Close is called
 	cancel context.CancelFunc
@@ -52,9 +52,9 @@ type Host struct {
 
 	keeperWake chan struct{} // capacity 1
 	wantedMu   sync.Mutex
-	wanted     map[p2p.NodeID]time.Time // since when
-	leaving    map[p2p.NodeID]time.Time // since when no longer wanted
-	forgotten  map[peer.ID]time.Time    // see forget
+	wanted     map[p2p.NodeID]time.Time // when each became idle
+	leaving    map[p2p.NodeID]time.Time // when each peer stopped being wanted
+	forgotten  map[peer.ID]time.Time    // see markForgotten
 }
 
 // New starts listening. ctx limits only the start; the host runs until Close.

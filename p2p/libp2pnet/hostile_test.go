@@ -26,7 +26,7 @@ import (
 	"grapevine/p2p"
 )
 
-// liar is a bare libp2p host that holds the secret and sends arbitrary data to a member.
+// rogue is a bare libp2p host that holds the secret and sends arbitrary data to a member.
 type liar struct {
 	host.Host
 	t      *testing.T
@@ -65,8 +65,7 @@ func (l *liar) connect() error {
 
 func (l *liar) id() p2p.NodeID { return nodeID(l.ID()) }
 
-// say opens a stream and writes to it. It returns an error if the member closes the
-// stream.
+// send opens a stream and writes to it. It returns an error if the member closes the stream.
 func (l *liar) say(id protocol.ID, b []byte) (network.Stream, error) {
 	s, err := l.NewStream(network.WithNoDial(within(l.t), ""), l.member.host.ID(), id)
 	if err != nil {
@@ -84,7 +83,7 @@ func (h *Host) refusedFor(reason string) float64 {
 	return counted(h.metrics.refused.WithLabelValues(reason))
 }
 
-// unharmed checks that the member still serves an honest peer.
+// checkStillServes checks that the member still serves an honest peer.
 func unharmed(t *testing.T, honest, member *Host) {
 	t.Helper()
 	if reply, err := honest.Call(within(t), member.Self(), "echo", []byte("still there?")); err != nil || string(reply) != "still there?" {
@@ -103,7 +102,7 @@ func TestAPeerThatKeepsSendingGarbageIsBannedAndOthersAreNot(t *testing.T) {
 		return member.offences.banned(l.id()) && !member.Reachable(l.id())
 	})
 	eventually(t, "a new connection is refused", func() bool {
-		_ = l.connect() // no effect until the liar has noticed the end of the last connection
+		_ = l.connect() // no effect until the rogue has noticed that the last connection ended
 		return member.refusedFor(refusedBanned) > 0
 	})
 	eventually(t, "and does not stay", func() bool { return !member.Reachable(l.id()) })

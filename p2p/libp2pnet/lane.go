@@ -53,7 +53,7 @@ func (l *lane) call(ctx context.Context, request []byte) ([]byte, error) {
 	select {
 	case r := <-replies:
 		if r.err != nil && ctx.Err() != nil {
-			return nil, ctx.Err() // the handler noticed the end of the deadline first
+			return nil, ctx.Err() // the handler noticed the deadline first
 		}
 		return r.payload, r.err
 	case <-ctx.Done():
@@ -109,7 +109,7 @@ func (l *lane) read() error {
 	}
 }
 
-// lose ends the lane and fails all pending calls.
+// fail closes the lane and fails all pending calls.
 func (l *lane) lose() {
 	l.mu.Lock()
 	pending := l.pending

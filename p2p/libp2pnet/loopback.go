@@ -6,8 +6,8 @@ import (
 	"grapevine/p2p"
 )
 
-// maxLoopback bounds the messages of one protocol that this node has sent to itself and
-// not yet handled.
+// maxLoopback is the maximum number of unhandled messages of one protocol that this node has sent
+// to itself.
 const maxLoopback = 1024
 
 // sendSelf queues a one-way message to this node's own handler. One goroutine per

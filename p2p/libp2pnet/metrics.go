@@ -11,9 +11,9 @@ const gossipProtocol = "gossip"
 // Values of the reason label of refused connections and streams.
 const (
 	refusedStranger    = "stranger"    // the handshake was not completed
-	refusedBanned      = "barred"      // the peer offended too often
-	refusedConnections = "connections" // too many: in total, of the peer or of its address
-	refusedStreams     = "streams"     // too many of the peer
+	refusedBanned      = "barred"      // the peer committed too many protocol violations
+	refusedConnections = "connections" // too many in total, from the peer or from its address
+	refusedStreams     = "streams"     // too many from the peer
 	refusedProtocol    = "protocol"    // not served here, or not agreed in time
 )
 

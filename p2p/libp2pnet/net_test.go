@@ -16,7 +16,7 @@ import (
 	"grapevine/p2p"
 )
 
-// patience bounds the wait for any expected event.
+// waitTimeout is the maximum wait for any expected event.
 const patience = 10 * time.Second
 
 func TestMain(m *testing.M) {

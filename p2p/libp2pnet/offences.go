@@ -8,17 +8,16 @@ import (
 	"grapevine/p2p"
 )
 
-// A peer is banned when the total weight of its offences reaches bannedAt, and admitted
-// again when it has decayed to half of that. The weight halves every offenceHalfLife. One
-// burst therefore bars a peer for half a minute, continuous offences until two minutes
-// after their end, and a rare fault not at all.
+// A peer is banned when the total weight of its offences reaches bannedAt, and unbanned when it has
+// decayed to half of that. The weight halves every offenceHalfLife. One burst therefore bans a peer
+// for half a minute, continuous offences until two minutes after they stop, and an occasional fault
+// not at all.
 const (
 	bannedAt        = 8
 	heaviest        = 64
 	offenceHalfLife = 30 * time.Second
-	// maxOffenders bounds the peers that are tracked. A holder of the secret can use any
-	// number of identities; when there are too many, the one with the least weight is
-	// dropped.
+	// maxOffenders is the maximum number of peers tracked. A holder of the secret can use any
+	// number of identities; when there are too many, the one with the least weight is dropped.
 	maxOffenders = 1024
 )
 
@@ -36,7 +35,7 @@ type offences struct {
 }
 
 type offender struct {
-	weight float64 // at the time at
+	weight float64 // as of at
 	at     time.Time
 	banned bool
 }
@@ -100,8 +99,8 @@ func (o *offences) makeRoom(now time.Time) {
 	delete(o.peers, lightest)
 }
 
-// offend records a protocol violation of a peer, and closes the peer's connections if it
-// is now banned.
+// recordOffence records a peer's protocol violation, and closes the peer's connections if it is now
+// banned.
 func (h *Host) offend(id p2p.NodeID, protocol string, weight float64, cause error) {
 	h.metrics.malformed.WithLabelValues(protocol).Inc()
 	if h.offences.note(id, weight) {

@@ -13,22 +13,22 @@ import (
 )
 
 const (
-	// maxQueued bounds the bytes queued for a stream. It holds a few frames of the
-	// largest size and tens of thousands of small ones.
+	// maxQueued is the maximum number of bytes queued for a stream. It is enough for a few frames
+	// of the largest size or tens of thousands of small ones.
 	maxQueued = 4 << 20
-	// maxSpare bounds the buffer that an idle stream keeps for its next batch.
+	// maxSpare is the maximum size of the buffer that an idle stream keeps for its next batch.
 	maxSpare = 256 << 10
 )
 
 var errStreamLost = errors.New("stream lost")
 
-// outbox queues frames for one stream. All frames that are queued during a write leave
-// together with the next one, so batches grow with load and a single frame leaves at
-// once. While several calls are under way, their goroutines run before a batch is taken.
+// outbox queues frames for one stream. All frames queued during a write are sent together in the
+// next write, so batches grow with load and a single frame is sent at once. While several calls are
+// in flight, it yields to their goroutines before taking a batch.
 type outbox struct {
 	traffic traffic
-	calls   atomic.Int32 // under way on the stream
-	large   sync.Pool    // of *[]byte: written batches beyond maxSpare, as blocks of files make them
+	calls   atomic.Int32 // in flight on the stream
+	large   sync.Pool    // of *[]byte: used buffers larger than maxSpare, as needed for file blocks
 
 	mu      sync.Mutex
 	queued  []byte

@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// farewell is how long a connection is kept after its peer was removed from the
-	// wanted set. False alarms of the failure detector are shorter. A TCP connection that
-	// was interrupted for longer would need about as long again to recover by itself.
+	// disconnectDelay is how long a connection is kept after its peer was removed from the wanted
+	// set. False alarms of the failure detector are shorter. A TCP connection that was interrupted
+	// for longer would need about as long again to recover by itself.
 	farewell = 3 * time.Second
 	// stagger is how long the node with the greater id waits for the other to connect, so
 	// that two nodes do not open two connections to each other.
 	stagger = 300 * time.Millisecond
-	// keeperRetry is the interval at which the keeper retries peers that it could not
+	// redialInterval is the interval at which maintainConnections retries peers that it could not
 	// reach.
 	keeperRetry = 250 * time.Millisecond
 )
@@ -90,8 +90,8 @@ func (h *Host) wakeKeeper() {
 	}
 }
 
-// keep maintains the wanted connections until the host closes. It sleeps while there is
-// nothing to do.
+// maintainConnections maintains the wanted connections until the host closes. It sleeps while there
+// is nothing to do.
 func (h *Host) keep() {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -108,8 +108,8 @@ func (h *Host) keep() {
 	}
 }
 
-// tend starts the dials and closes the connections that are due. It reports whether it
-// must be called again later.
+// reconcile starts the dials and closes the connections that are due. It reports whether it must be
+// called again later.
 func (h *Host) tend(now time.Time) (again bool) {
 	var dials, closes []p2p.NodeID
 	h.wantedMu.Lock()

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// pit is a TCP proxy that can stop forwarding while its connections stay open.
+// blackhole is a TCP proxy that can stop forwarding while its connections stay open.
 type pit struct {
 	addr  string
 	mu    sync.Mutex

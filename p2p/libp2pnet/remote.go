@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// dialTimeout bounds an attempt to connect, handshakes included.
+	// dialTimeout is the timeout of a connection attempt, including handshakes.
 	dialTimeout = time.Second
 	// After a failed dial, the peer is not dialled again for a time that doubles with
 	// each failure from backoffMin to backoffMax, less a random part of up to a half.
@@ -27,11 +27,11 @@ const (
 	backoffMax = 2 * time.Second
 )
 
-// remote is this host's state of one peer.
+// remote is the state that this host keeps for one peer.
 type remote struct {
 	id       p2p.NodeID
 	pid      peer.ID
-	answered atomic.Pointer[time.Time] // its last reply to a call
+	answered atomic.Pointer[time.Time] // when it last replied to a call
 
 	mu       sync.Mutex
 	lanes    map[string]*laneSlot
@@ -143,8 +143,8 @@ func (h *Host) openLane(ctx context.Context, r *remote, name string) (*lane, err
 	return l, nil
 }
 
-// connect waits until there is a connection to the peer. It fails at once if the peer is
-// kept out or a dial failed recently.
+// connect waits until there is a connection to the peer. It fails at once if the peer is blocked or
+// banned, or if a dial failed recently.
 func (h *Host) connect(ctx context.Context, r *remote) error {
 	if h.connected(r.pid) {
 		return nil

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// maxHandling bounds the requests in progress on one stream. Each counts its size
-	// plus requestWeight, so there are at most 512, or about 60 of the largest. Further
-	// requests remain in the stream, which slows down the sender.
+	// maxHandling is the maximum total weight of the requests in progress on one stream. Each
+	// weighs its size plus requestWeight, so there are at most 512, or about 60 of the largest.
+	// Further requests remain in the stream, which slows down the sender.
 	maxHandling   = 64 << 20
 	requestWeight = 128 << 10
 )

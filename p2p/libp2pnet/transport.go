@@ -14,8 +14,8 @@ import (
 
 var _ p2p.Transport = (*Host)(nil)
 
-// laneAttempts bounds the lanes that a call tries. It tries another one if a lane is lost
-// before it accepts the request.
+// laneAttempts is the maximum number of lanes that a call tries. It tries another one if a lane is
+// lost before it accepts the request.
 const laneAttempts = 3
 
 func protocolID(name string) protocol.ID { return protocol.ID("/grapevine/" + name) }

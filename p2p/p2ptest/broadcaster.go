@@ -114,7 +114,7 @@ func receivesSingly(t *testing.T, bs []p2p.Broadcaster) {
 		if running.Add(1) > 1 {
 			t.Error("receive was called while it ran")
 		}
-		time.Sleep(time.Millisecond) // work, which the next message must wait for
+		time.Sleep(time.Millisecond) // simulated work, which the next message must wait for
 		received.Add(1)
 		running.Add(-1)
 	})

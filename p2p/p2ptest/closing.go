@@ -72,7 +72,7 @@ func refusesClosed(t *testing.T, a, b p2p.Transport) {
 
 func echo(_ context.Context, _ p2p.NodeID, request []byte) ([]byte, error) { return request, nil }
 
-// patient returns a context that times out after patience, so that a test does not hang.
+// timeoutContext returns a context that expires after waitTimeout, so that a test does not hang.
 func patient(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)

@@ -15,7 +15,7 @@ import (
 	"grapevine/p2p"
 )
 
-// patience bounds the wait for anything that must happen.
+// waitTimeout is the maximum wait for anything that must happen.
 const patience = 10 * time.Second
 
 // protocol is the name of the protocol that the tests use.

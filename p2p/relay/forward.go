@@ -18,7 +18,7 @@ const (
 	protoDeliver = "relay/deliver/5" // relay to recipient: a request or a message
 )
 
-// sendTimeout bounds how long a message holds up those behind it at the relay.
+// sendTimeout is the maximum time for which a message may delay later ones at the relay.
 const sendTimeout = time.Second
 
 // The error codes with which a relay reports that its own call has failed.
@@ -29,15 +29,15 @@ const (
 
 var errMalformed = errors.New("relay: malformed envelope")
 
-// envelope is a relayed request or message. Node is the recipient on the way to the relay, and the sender
-// from there on.
+// envelope is a relayed request or message. node is the recipient on the way to the relay, and the
+// sender on the way from it.
 type envelope struct {
 	node     p2p.NodeID
 	protocol string
 	payload  []byte
 }
 
-// encode returns the node and the protocol, each after its length, and then the payload.
+// encode returns the node and the protocol, each prefixed with its length, followed by the payload.
 func (e envelope) encode() []byte {
 	b := make([]byte, 0, 4+len(e.node)+len(e.protocol)+len(e.payload))
 	b = append(binary.AppendUvarint(b, uint64(len(e.node))), e.node...)
@@ -57,8 +57,8 @@ func decode(b []byte) (envelope, error) {
 	return envelope{p2p.NodeID(names[0]), names[1], b}, nil
 }
 
-// readdress returns the recipient of an envelope and the envelope that it gets. It fails unless this node
-// expects its own link to the recipient to work.
+// readdress returns the recipient of an envelope and the envelope to forward to it. It fails unless
+// this node expects its own link to the recipient to work.
 func (t *Transport) readdress(from p2p.NodeID, wrapped []byte) (to p2p.NodeID, _ []byte, _ error) {
 	e, err := decode(wrapped)
 	if err != nil {
@@ -87,7 +87,7 @@ func (t *Transport) handleCall(ctx context.Context, from p2p.NodeID, wrapped []b
 	}
 }
 
-// senderError restores the errors of handleCall.
+// senderError converts the error codes of handleCall back to errors for the sender.
 func senderError(err error) error {
 	var remote *p2p.RemoteError
 	switch {

@@ -16,12 +16,12 @@ const (
 	// headStart is how long a probe gives the direct link before it tries relays, unless the link fails sooner.
 	// A peer that is only busy usually answers within it.
 	headStart = 500 * time.Millisecond
-	// probeTimeout bounds a probe. It is also how long a living peer must be unreachable to count as down:
-	// the failure detector reports a crash sooner.
+	// probeTimeout is the timeout of a probe. It is also how long a live peer must be unreachable
+	// to count as down; the failure detector reports a crash sooner.
 	probeTimeout = 3 * time.Second
 	// probePause is the time between two probes of a peer.
 	probePause = time.Second
-	// maxCandidates bounds the relays that one probe tries.
+	// maxCandidates is the maximum number of relays that one probe tries.
 	maxCandidates = 8
 )
 
@@ -78,7 +78,7 @@ func (t *Transport) probe(peer p2p.NodeID) (via p2p.NodeID, answered bool) {
 	results, pending := make(chan result, 1+maxCandidates), 1
 	pings.Go(func() {
 		_, err := t.cfg.Transport.Call(ctx, peer, protoPing, nil)
-		var remote *p2p.RemoteError // the previous release has no ping, and says so
+		var remote *p2p.RemoteError // the previous release has no ping; its error counts as an answer
 		results <- result{"", err == nil || errors.As(err, &remote)}
 	})
 	tryRelays := sync.OnceFunc(func() {

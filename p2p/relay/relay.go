@@ -78,7 +78,7 @@ func (t *Transport) Handle(protocol string, h p2p.Handler) {
 	t.handlers[protocol] = h
 	t.mu.Unlock()
 	t.cfg.Transport.Handle(protocol, func(ctx context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
-		if t.route(from).down { // no longer, it seems
+		if t.route(from).down { // the peer seems to be reachable again
 			t.setRoute(from, route{})
 		}
 		return h(ctx, from, request)
@@ -120,7 +120,7 @@ func (t *Transport) wrap(to p2p.NodeID, protocol string, payload []byte) (via p2
 	return via, wrapped
 }
 
-// notice watches a link that has failed or timed out.
+// watchOnError starts watching a link if err means that it failed or timed out.
 func (t *Transport) notice(peer p2p.NodeID, err error) {
 	if errors.Is(err, p2p.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
 		t.Watch(peer)
@@ -143,5 +143,5 @@ func (t *Transport) Reachable(peer p2p.NodeID) bool {
 	return t.Via(peer) != "" || !t.route(peer).down && t.cfg.Members.Alive(peer)
 }
 
-// Failing returns the number of peers that run but cannot be reached directly.
+// Failing returns the number of peers that are running but cannot be reached directly.
 func (t *Transport) Failing() int { return len(*t.routes.Load()) }

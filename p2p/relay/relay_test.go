@@ -61,7 +61,7 @@ func (c *cluster) call(protocol string) (string, error) {
 	return string(reply), err
 }
 
-// sever cuts a from b and some others silently, and lets a notice.
+// sever silently cuts node a off from b and the given others, and lets a detect it.
 func (c *cluster) sever(t *testing.T, others ...p2p.NodeID) {
 	t.Helper()
 	for _, id := range append(others, "b") {

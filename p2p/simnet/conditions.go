@@ -9,7 +9,7 @@ import (
 // Conditions describe the link from one node to another. The zero value is a link without
 // delay or fault.
 type Conditions struct {
-	// MinDelay and MaxDelay bound the delay of a message.
+	// MinDelay and MaxDelay are the minimum and maximum delay of a message.
 	MinDelay, MaxDelay time.Duration
 	// Loss and Duplicate are the probabilities that a subscriber does not receive a
 	// gossip message, or receives it twice. Loss also applies to one-way messages.

@@ -44,8 +44,7 @@ func listen(t *testing.T, n *simnet.Node) *log {
 	return l
 }
 
-// heard waits until all messages have been handled, and returns the entries since its
-// last call.
+// received waits until all messages have been handled, and returns the entries since its last call.
 func (l *log) heard(wait time.Duration) []string {
 	time.Sleep(wait + 100*time.Microsecond) // messages of one instant arrive nanoseconds apart
 	synctest.Wait()
@@ -259,7 +258,7 @@ func TestAFasterLinkLetsNoMessageOvertakeThoseOfItsProtocol(t *testing.T) {
 		l := &log{began: time.Now()}
 		nodes[1].Transport().Handle(protocol, func(_ context.Context, _ p2p.NodeID, m []byte) ([]byte, error) {
 			l.add(string(m))
-			if string(m) == "0" { // the others are due too, and wait for their nanosecond
+			if string(m) == "0" { // the others are also due, and follow a nanosecond apart
 				network.SetAll(simnet.Conditions{})
 				send(t, nodes[0], 1, "last")
 			}

@@ -19,9 +19,9 @@ func (n *Network) CutOneWay(from, to p2p.NodeID) {
 	n.change(func() { n.cut(from, to) })
 }
 
-// Sever drops all requests and messages between a and b silently, while the failure
-// detector, which has others ask too, sees both alive, and gossip goes around. Calls hang
-// for severedAfter, as on an open connection, and then fail to connect.
+// Sever silently drops all requests and messages between a and b. The failure detector, which also
+// probes indirectly, still sees both as alive, and gossip is routed around the link. Calls hang for
+// severedAfter, as on an open connection, and then fail to connect.
 func (n *Network) Sever(a, b p2p.NodeID) {
 	n.change(func() {
 		now := time.Now()
@@ -30,7 +30,7 @@ func (n *Network) Sever(a, b p2p.NodeID) {
 }
 
 const (
-	severedAfter = 30 * time.Second // an open connection is given up
+	severedAfter = 30 * time.Second // until an open connection times out
 	dialTimeout  = time.Second
 )
 
@@ -148,7 +148,7 @@ func (n *Network) Resume(id p2p.NodeID) {
 	})
 }
 
-// Suspect makes a believe at once, and falsely, that b is dead, or ends that belief. It
+// Suspect makes node a immediately and falsely believe that b is dead, or ends that suspicion. It
 // also ends when either of them joins again.
 func (n *Network) Suspect(a, b p2p.NodeID, suspected bool) {
 	n.change(func() { n.belief(a, b).suspected = suspected })

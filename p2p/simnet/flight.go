@@ -8,7 +8,7 @@ import (
 	"grapevine/p2p"
 )
 
-// maxParked bounds the messages that wait for one paused node, in both directions
+// maxParked is the maximum number of messages waiting for one paused node, in both directions
 // together. Further messages are lost.
 const maxParked = 8192
 
@@ -18,7 +18,7 @@ type flight struct {
 	link   *link
 	sender *Node         // nil for an injected message with a forged sender
 	target *Node         // nil means the node that has the id on arrival
-	broken chan struct{} // of the link, when sent
+	broken chan struct{} // the link's broken channel at the time of sending
 	delay  time.Duration
 	size   int
 	lane   *lane // nil when order does not matter
@@ -107,8 +107,8 @@ func (n *Network) landNext() {
 	n.arm()
 }
 
-// land delivers a message, unless it is lost. If the target is paused, the message waits
-// until it resumes. The caller holds n.mu.
+// deliver delivers a message, unless it is lost. If the target is paused, the message waits until
+// it resumes. The caller holds n.mu.
 func (n *Network) land(f *flight) {
 	target := f.target
 	if target == nil {

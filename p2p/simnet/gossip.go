@@ -22,10 +22,10 @@ type subscription struct {
 
 	// Guarded by the network's mutex.
 	closed  bool
-	pending int // rumours in transit or queued, at most maxQueued
+	pending int // messages in transit or queued, at most maxQueued
 }
 
-// rumour is a gossip message and its sender.
+// gossipMessage is a published message and its sender.
 type rumour struct {
 	from    p2p.NodeID
 	message []byte
@@ -107,7 +107,7 @@ func (n *Network) publish(from p2p.NodeID, sender *Node, topic string, message [
 	}
 }
 
-// spread sends a rumour to one subscriber, zero, one or two times according to the link's
+// spread sends a gossip message to one subscriber, zero, one or two times according to the link's
 // conditions. The caller holds n.mu.
 func (n *Network) spread(from p2p.NodeID, sender *Node, to *subscription, message []byte) {
 	d := direction{from, to.node.id}
@@ -129,7 +129,7 @@ func (n *Network) spread(from p2p.NodeID, sender *Node, to *subscription, messag
 		n.launch(&flight{
 			direction: d, link: l, sender: sender, target: to.node, broken: l.broken,
 			delay: delay, size: len(message),
-			arrive: func(*Node) { to.queue <- r }, // never blocks: its capacity is the bound of pending
+			arrive: func(*Node) { to.queue <- r }, // never blocks: pending never exceeds the channel's capacity
 			lost:   func() { to.pending-- },
 		})
 	}
@@ -137,11 +137,11 @@ func (n *Network) spread(from p2p.NodeID, sender *Node, to *subscription, messag
 	n.replay(l, d, func(at *Node) { at.hear(to.topic, again) })
 }
 
-// hear queues a replayed rumour. The caller holds the network's mutex.
+// queueReplayed queues a replayed gossip message. The caller holds the network's mutex.
 func (n *Node) hear(topic string, r rumour) {
 	if s := n.topics[topic]; s != nil && s.pending < maxQueued {
 		s.pending++
-		s.queue <- r // never blocks: its capacity is the bound of pending
+		s.queue <- r // never blocks: pending never exceeds the channel's capacity
 	}
 }
 

@@ -24,7 +24,7 @@ type lane struct {
 	running bool
 }
 
-// parcel is a message that has arrived at a node.
+// arrivedMessage is a one-way message that has arrived at a node.
 type parcel struct {
 	at      *Node
 	message []byte

@@ -11,10 +11,10 @@ import (
 // members implements p2p.Members for a Node.
 type members Node
 
-// belief is one node's belief about another.
+// belief is one node's view of whether another is alive.
 type belief struct {
 	met       bool      // they were once connected in both directions
-	downSince time.Time // zero while they are
+	downSince time.Time // zero while they are connected
 	suspected bool      // falsely believed dead
 }
 
@@ -49,7 +49,7 @@ func (n *Network) observe() {
 	}
 }
 
-// look updates a's belief about b.
+// updateBelief updates a's belief about b.
 func (n *Network) look(a, b *Node) {
 	s := n.belief(a.id, b.id)
 	up := !a.left && !b.left && !b.paused && !n.link(a.id, b.id).cut && !n.link(b.id, a.id).cut

@@ -39,7 +39,7 @@ import (
 type Options struct {
 	// Seed determines the delays and faults of messages; see the package comment.
 	Seed uint64
-	// MinDelay and MaxDelay bound the one-way delay of a message.
+	// MinDelay and MaxDelay are the minimum and maximum one-way delay of a message.
 	MinDelay, MaxDelay time.Duration
 	// Loss and Duplicate are the probabilities that a subscriber does not receive a
 	// gossip message, or receives it twice. Loss also applies to one-way messages.
@@ -47,8 +47,8 @@ type Options struct {
 	// DetectAfter is how long a cut off, paused or crashed peer is still believed to be
 	// alive, by default 1 s. Its return is noticed at once.
 	DetectAfter time.Duration
-	// ReplayWithin bounds the time between a message and its repetition under
-	// Conditions.Replay, by default 5 minutes.
+	// ReplayWithin is the maximum time between a message and its replay under Conditions.Replay.
+	// The default is 5 minutes.
 	ReplayWithin time.Duration
 	// ReplayCalls lists the protocols whose requests may be repeated. Leave out protocols
 	// whose handlers treat a repeated request as a new one.
@@ -64,7 +64,7 @@ type Network struct {
 
 	mu      sync.Mutex // guards all below, and the fields of nodes, links, lanes and subscriptions
 	closed  bool
-	usual   Conditions // of links not yet created
+	usual   Conditions // for links not yet created
 	nodes   map[p2p.NodeID]*Node
 	order   []*Node // by id
 	links   map[direction]*link
@@ -72,7 +72,7 @@ type Network struct {
 	flights []*flight   // in transit, by arrival time
 	landed  time.Time   // arrival time of the last message
 	alarm   *time.Timer // fires when the next message is due
-	replays int         // repetitions in flights, at most maxQueued
+	replays int         // replayed messages in flights, at most maxQueued
 	traffic map[Flow]Volume
 }
 

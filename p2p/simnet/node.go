@@ -15,7 +15,7 @@ type Node struct {
 	net    *Network
 	id     p2p.NodeID
 	addrs  p2p.Addrs
-	ctx    context.Context // ends when streams and gossip do
+	ctx    context.Context // ends when streams and gossip are closed
 	cancel context.CancelFunc
 	serves sync.WaitGroup // running handlers
 

@@ -12,8 +12,8 @@ import (
 // internal is the code of errors that are not a RemoteError.
 const internal = "internal"
 
-// maxQueued bounds the messages of one protocol in transit to one peer, and the gossip
-// messages of a topic in transit to one subscriber.
+// maxQueued is the maximum number of messages of one protocol in transit to one peer, and of gossip
+// messages of one topic in transit to one subscriber.
 const maxQueued = 4096
 
 // transport implements p2p.Transport for a Node.

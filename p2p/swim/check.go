@@ -23,7 +23,7 @@ const (
 	kindNack         = 11
 	kindCRC          = 12
 	kindError        = 13
-	// kindWho is Grapevine's own: see twin.go.
+	// kindIdentity is Grapevine's own identity query; see duplicate.go.
 	kindWho = 200
 )
 

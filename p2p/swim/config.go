@@ -42,7 +42,8 @@ type Config struct {
 	// Addrs are the addresses to announce, each of at most 128 bytes. New fills in
 	// Gossip.
 	Addrs p2p.Addrs
-	// Answered, if not nil, returns when a member last answered this node by another way than a probe.
+	// Answered, if not nil, returns when a member last answered a request from this node, other
+	// than a probe.
 	Answered func(p2p.NodeID) time.Time
 	// Join lists gossip addresses of other nodes, configured by the operator.
 	Join []string
@@ -83,10 +84,11 @@ const (
 	probeInterval = 200 * time.Millisecond
 	probeTimeout  = 100 * time.Millisecond
 	suspicionMult = 2
-	// answerGrace is how long a member counts as alive after it has answered a request, whatever the probes
-	// say. It is less than they need, so a crash is noticed no later.
+	// answerGrace is how long a member counts as alive after it has answered a request, even if it
+	// fails probes. It is shorter than detection by probes takes, so it does not delay noticing a
+	// crash.
 	answerGrace = 500 * time.Millisecond
-	// streamTimeout bounds a full exchange of state, and a dial to an unreachable
+	// streamTimeout is the timeout of a full state exchange, and of a dial to an unreachable
 	// address.
 	streamTimeout = 2 * time.Second
 )
@@ -100,7 +102,7 @@ func (s *Swim) memberlistConfig(t memberlist.Transport) *memberlist.Config {
 	c.EnableCompression = false
 	c.UDPBufferSize -= sealSize
 	c.ProbeInterval, c.ProbeTimeout, c.SuspicionMult = probeInterval, probeTimeout, suspicionMult
-	c.GossipInterval = probeInterval // probes and their answers carry news too
+	c.GossipInterval = probeInterval // probes and their acks carry gossip too
 	c.GossipToTheDeadTime = 30 * time.Second
 	c.PushPullInterval = 10 * time.Second
 	c.TCPTimeout = streamTimeout

@@ -12,22 +12,22 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// Bounds on streams whose other end has not proved that it holds the secret. They last
-// for at most streamTimeout.
+// Limits on unauthenticated streams, whose other end has not yet proved that it holds the secret.
+// Such streams last at most streamTimeout.
 const (
 	maxUnproved        = 1024
 	maxAddressUnproved = 64 // per address; for IPv6, per /64
 )
 
-// door counts the streams whose other end has not proved that it holds the secret.
+// streamLimiter counts and limits unauthenticated streams.
 type door struct {
 	mu    sync.Mutex
 	all   int
 	place map[netip.Prefix]int
 }
 
-// enter reserves a place and returns the function that releases it, or nil if there is no
-// place.
+// acquire counts a new stream and returns the function that releases it, or nil if a limit has been
+// reached.
 func (d *door) enter(from netip.Prefix) (leave func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -66,8 +66,8 @@ func (t *transport) acceptStreams() {
 	}
 }
 
-// admit reads the request on a stream. It answers kindWho itself and passes all others on
-// to memberlist.
+// handleStream reads the request on a stream. It answers kindIdentity itself and passes all other
+// kinds on to memberlist.
 func (t *transport) admit(conn net.Conn, leave func()) {
 	defer t.closeAtStop(conn)()
 	_ = conn.SetDeadline(time.Now().Add(streamTimeout))
@@ -95,8 +95,8 @@ func (t *transport) admit(conn net.Conn, leave func()) {
 	_ = conn.Close()
 }
 
-// closeAtStop closes conn when the transport stops, so that a slow stranger does not
-// delay it.
+// closeAtStop closes conn when the transport stops, so that a slow client does not delay the
+// shutdown.
 func (t *transport) closeAtStop(conn net.Conn) (cancel func() bool) {
 	return context.AfterFunc(t.ctx, func() { _ = conn.Close() })
 }
@@ -117,7 +117,7 @@ func (t *transport) open(p *memberlist.Packet) bool {
 	return true
 }
 
-// prefixOf returns the range of addresses that a single stranger is assumed to control.
+// prefixOf returns the range of addresses that a single client is assumed to control.
 func prefixOf(a net.Addr) netip.Prefix {
 	at, err := netip.ParseAddrPort(a.String())
 	if err != nil {

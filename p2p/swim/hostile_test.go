@@ -26,7 +26,7 @@ func (s *Swim) refusedFor(reason string) float64 {
 	return counted(s.metrics.refused.WithLabelValues(reason))
 }
 
-// loud returns a change to a Config that logs to log.
+// withLog returns a Config option that sends the node's log to log.
 func loud(log *lockedBuffer) func(*Config) {
 	return func(c *Config) { c.Log = slog.New(slog.NewTextHandler(log, nil)) }
 }
@@ -280,7 +280,7 @@ func FuzzOpenStream(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	whole, _ := seal.sealStream([]byte("a message"), aboutRequest()) // another one in each process
+	whole, _ := seal.sealStream([]byte("a message"), aboutRequest()) // differs in each process
 	f.Add(0, []byte(nil))
 	f.Add(5, []byte{1})
 	f.Fuzz(func(t *testing.T, at int, change []byte) {

@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	// The interval between rounds of calls to absent members doubles from joinMin, with
-	// jitter. While a known member is absent its maximum is short, because it determines
-	// how late the end of a network split is noticed. Addresses that belong to no known
-	// member are less urgent.
+	// The interval between rounds of contacting absent members doubles from joinMin, with jitter.
+	// While a known member is absent, the maximum is short, because it determines how soon the end
+	// of a network split is noticed. Addresses that belong to no known member are less urgent.
 	joinMin        = 250 * time.Millisecond
 	joinMaxMember  = 2 * time.Second
 	joinMaxAddress = 10 * time.Second
-	// joinWidth bounds the addresses called in one round. They are chosen at random.
+	// joinWidth is the maximum number of addresses contacted in one round. They are chosen at
+	// random.
 	joinWidth = 8
-	// maxRemembered bounds the addresses passed to Config.Save.
+	// maxRemembered is the maximum number of addresses passed to Config.Save.
 	maxRemembered = 256
 )
 
-// rejoin calls absent members until the node leaves or closes.
+// rejoin contacts absent members until the node leaves or closes.
 func (s *Swim) rejoin() {
 	var saved []string
 	wait := joinMin
@@ -56,8 +56,8 @@ func (s *Swim) rejoin() {
 	}
 }
 
-// joinRound calls absent members. It returns the time until the next round, and whether
-// one is needed.
+// joinRound contacts absent members once. It returns the time until the next round, and whether one
+// is needed.
 func (s *Swim) joinRound(wait time.Duration) (next time.Duration, again bool) {
 	addrs, memberAbsent := s.absent()
 	if len(addrs) == 0 {
@@ -119,8 +119,8 @@ func (s *Swim) absent() (addrs []string, memberAbsent bool) {
 	return slices.Collect(maps.Keys(candidates)), memberAbsent
 }
 
-// Invited returns the addresses of Config.Join and this node's own, resolved and sorted.
-// Nodes that start with the same list, whether it names them or not, get the same result.
+// SeedAddrs returns the addresses in Config.Join plus this node's own, resolved and sorted. Nodes
+// that start with the same list get the same result, whether or not the list includes them.
 func (s *Swim) Invited(ctx context.Context) []string {
 	own := s.transport.advertise
 	listen, err := resolve(ctx, s.cfg.Listen)
@@ -135,7 +135,7 @@ func (s *Swim) Invited(ctx context.Context) []string {
 		case everywhere && at.Port() == own.Port() && slices.ContainsFunc(local, func(l net.Addr) bool {
 			prefix, err := netip.ParsePrefix(l.String())
 			return err == nil && prefix.Addr().Unmap() == at.Addr()
-		}): // this node, by another of its addresses
+		}): // this node, under another of its addresses
 		default:
 			out = append(out, at.String())
 		}

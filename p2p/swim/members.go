@@ -15,7 +15,7 @@ import (
 
 var _ p2p.Members = (*Swim)(nil)
 
-// member is the state of a node, from the last description that it signed.
+// member is the state of a node, based on the last description that it signed.
 type member struct {
 	p2p.Member
 	description
@@ -127,8 +127,8 @@ func (s *Swim) checkClaim(n *memberlist.Node) error {
 	return nil
 }
 
-// understood reports whether a member speaks the protocol version used here. Versions are
-// not signed. If memberlist accepted a member with a version that nobody speaks, it would
+// isCompatible reports whether a member supports the protocol version used here. Versions are not
+// signed. If memberlist accepted a member with a version that no other node supports, it would
 // refuse to exchange state with all nodes.
 func understood(n *memberlist.Node) bool {
 	const spoken = memberlist.ProtocolVersion2Compatible
@@ -159,9 +159,10 @@ func (s *Swim) NotifyLeave(n *memberlist.Node) {
 	}
 }
 
-// judge marks a member that memberlist has declared dead as not alive, unless it still answers requests,
-// which it reports. A node that is short of CPU time misses probes. If the others then took over its work
-// and sent their writes by gossip, all would have more to do, and miss probes too. The caller holds mu.
+// markDeadUnlessAnswering marks a member that memberlist has declared dead as not alive, unless it
+// still answers requests. It reports whether the member was spared. A node that is short of CPU
+// time misses probes. If the others then took over its work and sent their writes by gossip, all
+// would have more to do, and miss probes too. The caller holds mu.
 func (s *Swim) judge(m *member) (spared bool) {
 	if m.accused = s.cfg.Answered != nil && time.Since(s.cfg.Answered(m.ID)) < answerGrace; !m.accused {
 		m.Alive = false
@@ -171,7 +172,8 @@ func (s *Swim) judge(m *member) (spared bool) {
 	return m.accused
 }
 
-// runAccusations judges spared members again until they have refuted the accusation or stopped answering.
+// runAccusations rechecks spared members until they have refuted the accusation or stopped
+// answering.
 func (s *Swim) runAccusations() {
 	var again <-chan time.Time
 	for {

@@ -11,11 +11,11 @@ import (
 	"grapevine/p2p"
 )
 
-// The encoded description of a node: a version byte; its boot, 8 bytes; the p2p, gossip
-// and HTTP addresses and, from newer builds, the name that its operator gave it, each with
-// a length byte; a byte that is 1 for a node that keeps no data; from the third release on, a
-// byte with the number of its release; and an Ed25519 signature, by the key that belongs to
-// its id, over the cluster's label, its id and all of this.
+// The encoded description of a node consists of: a version byte; its boot ID, 8 bytes; the p2p,
+// gossip and HTTP addresses and, in newer builds, the node's name, each with a length byte; a byte
+// that is 1 for an edge node; from the third release on, a byte with the release number; and an
+// Ed25519 signature by the node's identity key over the cluster's label, the node's ID and all of
+// the above.
 const (
 	metaVersion = 2
 	edgeNode    = 1
@@ -79,9 +79,9 @@ func verifyMeta(meta []byte, label string, id p2p.NodeID) (description, error) {
 	return parseBody(meta[1:body])
 }
 
-// parseBody decodes the part between version and signature. It ignores bytes at the end,
-// which later builds may append. A name that it cannot use counts as none, because a member
-// must not be refused for that.
+// parseBody decodes the part between version and signature. It ignores trailing bytes, which later
+// builds may append. An invalid name is treated as no name, because it must not cause a member to
+// be rejected.
 func parseBody(b []byte) (d description, err error) {
 	if len(b) < 8 {
 		return d, errMalformed

@@ -15,20 +15,19 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// All memberlist traffic is sealed here, and not by memberlist itself, with
-// XChaCha20-Poly1305 under a key derived from the cluster secret. Messages of strangers
-// therefore never reach memberlist; they are counted, and bounded before they are read.
+// All memberlist traffic is sealed (encrypted and authenticated) here, not by memberlist itself,
+// with XChaCha20-Poly1305 under a key derived from the cluster secret. Messages from strangers
+// therefore never reach memberlist; they are counted, and limited before they are read.
 //
-// A packet is one sealed message. A stream carries one message in each direction: a head,
-// which is the sealed length, and the message, sealed with the head as associated data.
-// The receiver therefore allocates memory only for peers that hold the secret. A reply is
-// sealed with the head of its request as associated data, so an old reply cannot be
-// replayed.
+// A packet is one sealed message. A stream carries one message in each direction: a head, which is
+// the sealed length, and the message, sealed with the head as associated data. The receiver
+// therefore allocates memory only for peers that hold the secret. A reply is sealed with the head
+// of its request as associated data, so an old reply cannot be replayed.
 const (
 	nonceSize = chacha20poly1305.NonceSizeX
 	sealSize  = nonceSize + chacha20poly1305.Overhead
 	headSize  = 4 + sealSize
-	// maxStreamMessage bounds an exchange of state. It is enough for some thousands of
+	// maxStreamMessage is the maximum size of a state exchange. It is enough for several thousand
 	// members.
 	maxStreamMessage = 4 << 20
 )
@@ -53,7 +52,7 @@ func newSealer(secret [32]byte) (sealer, error) {
 	return sealer{aead}, nil
 }
 
-// seal returns nonce and ciphertext. about is associated data; open needs the same.
+// seal returns the nonce and the ciphertext. open must be given the same associated data.
 func (s sealer) seal(plain, about []byte) []byte {
 	sealed := make([]byte, nonceSize, len(plain)+sealSize)
 	rand.Read(sealed) // never fails
@@ -99,7 +98,7 @@ func (s sealer) openStream(r io.Reader, about []byte) (message, head []byte, err
 	return message, head, err
 }
 
-// Associated data of packets and of the heads of streams.
+// Associated data (AD) of packets and of the heads of streams.
 func aboutRequest() []byte          { return []byte("request") }
 func aboutReply(head []byte) []byte { return append([]byte("reply"), head...) }
 func aboutPacket() []byte           { return []byte("packet") }

@@ -16,14 +16,14 @@ import (
 	"grapevine/p2p"
 )
 
-// leaveTimeout bounds Leave if its context does not.
+// leaveTimeout is the timeout of Leave, unless its context ends sooner.
 const leaveTimeout = 5 * time.Second
 
 // Swim tracks which nodes are alive. It is safe for concurrent use.
 type Swim struct {
 	cfg       Config
 	log       *slog.Logger
-	seldom    rate.Sometimes // for log entries that other nodes can cause at will
+	seldom    rate.Sometimes // rate-limits log entries that other nodes can trigger
 	label     string
 	meta      []byte
 	boot      uint64 // of this process
@@ -33,7 +33,7 @@ type Swim struct {
 	metrics   metrics
 	blocked   atomic.Pointer[func(p2p.NodeID) bool]
 
-	ctx         context.Context // ends with Close
+	ctx         context.Context // cancelled by Close
 	cancel      context.CancelFunc
 	joining     context.Context // also ends with Leave
 	stopJoining context.CancelFunc
@@ -96,7 +96,7 @@ func New(ctx context.Context, cfg Config) (*Swim, error) {
 }
 
 func (s *Swim) start(ctx context.Context) error {
-	// Probes keep the beat of this moment. If all members have the same, an idle one wakes once
+	// Probes are timed from this moment. If all members are in phase, an idle node wakes only once
 	// to probe and to answer.
 	time.Sleep(hlc.UntilNext(time.Now(), probeInterval))
 	var err error
@@ -181,9 +181,9 @@ func (s *Swim) isBlocked(a memberlist.Address) bool {
 	return id != "" && (*blocked)(id)
 }
 
-// Leave announces that this node is leaving, so that the others need not detect it as a
-// failure, and stops joining. It waits until one of them has been told or ctx ends, for
-// at most 5 seconds. Call Close afterwards.
+// Leave announces that this node is leaving, so that the others need not detect it as a failure,
+// and stops joining. It waits until one of them has been notified or ctx ends, for at most 5
+// seconds. Call Close afterwards.
 func (s *Swim) Leave(ctx context.Context) error {
 	s.stopJoining()
 	timeout := leaveTimeout

@@ -18,7 +18,7 @@ import (
 	"grapevine/p2p"
 )
 
-// patience bounds the wait for any expected event.
+// waitTimeout is the maximum wait for any expected event.
 const patience = 20 * time.Second
 
 func TestMain(m *testing.M) {
@@ -47,7 +47,7 @@ func identityOf(t testing.TB, seed [32]byte) (ed25519.PrivateKey, p2p.NodeID) {
 	return key, p2p.NodeID(id.String())
 }
 
-// start runs a node. Settings that change leaves out have defaults.
+// start runs a node with default settings, modified by change.
 func start(t testing.TB, change func(*Config)) *Swim {
 	t.Helper()
 	key, self := identity(t)

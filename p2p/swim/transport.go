@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// bindAttempts bounds the attempts to bind a free port: one that the kernel picks for TCP
-	// may be in use for UDP.
+	// bindAttempts is the maximum number of attempts to bind a free port. A port that the kernel
+	// picks for TCP may be in use for UDP.
 	bindAttempts = 10
-	packetQueue  = 2 << 20               // bytes of packets that the kernel is asked to keep
+	packetQueue  = 2 << 20               // requested size of the kernel's receive buffer, in bytes
 	listenPause  = 50 * time.Millisecond // after a failure, such as a lack of file descriptors
 )
 
@@ -51,7 +51,7 @@ type transportConfig struct {
 	sealer  sealer
 	metrics metrics
 	blocked func(memberlist.Address) bool
-	who     func(question []byte) (answer []byte) // see twin.go
+	who     func(question []byte) (answer []byte) // see duplicate.go
 }
 
 var _ memberlist.NodeAwareTransport = (*transport)(nil)
@@ -123,7 +123,7 @@ func (t *transport) receivePackets() {
 	}
 }
 
-// recovers waits after a listener has failed, and reports whether it is still open.
+// waitAfterError pauses after a listener error, and reports whether the listener is still open.
 func (t *transport) recovers(err error) bool {
 	if errors.Is(err, net.ErrClosed) {
 		return false

@@ -14,28 +14,28 @@ import (
 	"grapevine/p2p"
 )
 
-// Two processes with one identity, for example after a data directory was copied, would
-// write under the same name without knowing each other's writes. Each process therefore
-// chooses a random number when it starts, its boot, and signs it with its addresses. A
-// process that receives a claim to its own name with another boot and address queries
-// that address. Old claims circulate for a while after a restart, and anybody can replay
-// them, so only a freshly signed answer counts. Of two live processes, the one that has
-// been running longer continues, and the other ends. They compare durations, not clocks.
+// Two processes with the same identity, for example after a data directory was copied, would write
+// under the same name without knowing each other's writes. Each process therefore chooses a random
+// boot ID when it starts, and signs it with its addresses. A process that receives a claim to its
+// own name with another boot ID and address queries that address. Old claims circulate for a while
+// after a restart, and anybody can replay them, so only a freshly signed answer counts. Of two live
+// processes, the one that has been running longer continues, and the other exits. They compare
+// uptimes, not clocks.
 
 // ErrIdentityInUse means that another process has been running for longer with this
 // node's identity.
 var ErrIdentityInUse = errors.New("swim: another process runs with this node's identity")
 
-// errTwin is the reason for refusing a claim to this node's name.
+// errDuplicate is the reason for rejecting a claim to this node's name.
 var errTwin = errors.New("claimed for another process")
 
 const (
-	// askTimeout bounds a query. A process that takes longer would be considered dead by
-	// failure detection anyway.
+	// queryTimeout is the timeout of an identity query. A process that takes longer would be
+	// considered dead by failure detection anyway.
 	askTimeout = 500 * time.Millisecond
-	// meetTimeout bounds Meet, which delays the start of a node.
+	// meetTimeout is the timeout of Meet, which delays the start of a node.
 	meetTimeout = time.Second
-	// maxErrands bounds the queued tasks. Claims are repeated, so a dropped one is
+	// maxTasks is the maximum number of queued tasks. Claims are repeated, so a dropped one is
 	// handled later.
 	maxErrands = 16
 
@@ -104,7 +104,7 @@ func (s *Swim) runErrands() {
 	}
 }
 
-// later queues a task, or drops it if there are too many.
+// enqueue queues a task, or drops it if the queue is full.
 func (s *Swim) later(errand func()) {
 	select {
 	case s.errands <- errand:
@@ -112,15 +112,14 @@ func (s *Swim) later(errand func()) {
 	}
 }
 
-// suspectTwin queues the investigation of another process's claim to this node's name.
+// suspectDuplicate queues a check of another process's claim to this node's name.
 func (s *Swim) suspectTwin(d description) {
 	s.later(func() { s.lookInto(d.addrs.Gossip) })
 }
 
-// NotifyConflict implements memberlist.ConflictDelegate. It is called when a living
-// member is claimed to be at a second address. An exchange of state with that address
-// tells a process there about the first one. If the first one has ended, absent returns
-// the second address.
+// NotifyConflict implements memberlist.ConflictDelegate. It is called when a live member is claimed
+// to be at a second address. Exchanging state with that address informs any process there of the
+// first one. If the first one has exited, absent returns the second address.
 func (s *Swim) NotifyConflict(_, other *memberlist.Node) {
 	id, addr := p2p.NodeID(other.Name), other.Address()
 	if id == s.cfg.Self {
@@ -134,8 +133,8 @@ func (s *Swim) NotifyConflict(_, other *memberlist.Node) {
 	s.later(func() { s.introduce.Do(func() { _, _ = s.list.Join([]string{addr}) }) })
 }
 
-// lookInto queries the process at an address that was claimed for this node's name, and
-// decides which of the two must end.
+// checkDuplicate queries the process at an address that was claimed for this node's name, and
+// decides which of the two must exit.
 func (s *Swim) lookInto(addr string) {
 	before := time.Since(s.started)
 	twin, uptime, err := s.ask(addr)
@@ -155,9 +154,9 @@ func (s *Swim) lookInto(addr string) {
 	}
 }
 
-// yields reports whether this process must end in favour of another one. The other's
-// uptime was measured when this process's uptime was between before and after. If that
-// does not decide, the process with the greater boot ends.
+// mustExit reports whether this process must exit in favour of another one. The other's uptime was
+// measured when this process's uptime was between before and after. If that is inconclusive, the
+// process with the greater boot ID exits.
 func (s *Swim) yields(boot uint64, uptime, before, after time.Duration) bool {
 	switch {
 	case uptime > after:
@@ -178,7 +177,8 @@ func (s *Swim) displace(err error) {
 	}
 }
 
-// ask makes the process at an address prove that it holds this node's identity key.
+// queryIdentity challenges the process at an address to prove that it holds this node's identity
+// key.
 func (s *Swim) ask(addr string) (d description, uptime time.Duration, err error) {
 	deadline := time.Now().Add(askTimeout)
 	conn, err := s.transport.DialTimeout(addr, askTimeout)

@@ -19,8 +19,8 @@ func copyOf(original *Swim, join ...*Swim) func(*Config) {
 	}
 }
 
-// grown waits until a process is older than a query can take, so that uptime decides
-// between it and a new process.
+// waitUntilOlder waits until a process's uptime exceeds the duration of a query, so that uptime
+// decides between it and a new process.
 func grown(t *testing.T, s *Swim) *Swim {
 	t.Helper()
 	eventually(t, "the first process has been up for a while", func() bool {

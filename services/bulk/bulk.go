@@ -1,13 +1,13 @@
-// Package bulk takes accounts, follows, posts and likes by many authors from a file of another
-// system, with one JSON object a line: see social.BulkUser and those beside it.
+// Package bulk imports the accounts, follows, posts and likes of many users from a file exported by
+// another system. The file has one JSON object per line: see social.BulkUser and the related types.
 //
-// Lines are taken in batches. What a batch makes is written partition by partition, many lines
-// in one write and several partitions at once. A row for each id of the source (schema.Imported)
-// says what became of it here. So a file can be sent again, also on another node or after a
-// failure half-way: what is here stays as it is, and what was deleted here does not come back.
-// A follow or a like that was taken back since is made again.
+// Lines are imported in batches. A batch is written by partition, with many lines per write and
+// several partitions in parallel. A row for each source id (schema.Imported) records the result. So
+// a file can be sent again, even to another node or after a partial failure: existing data is
+// unchanged, and deleted data is not restored. A follow or like that has since been undone is
+// created again.
 //
-// Nobody is notified of anything in a file.
+// An import sends no notifications.
 package bulk
 
 import (
@@ -25,18 +25,18 @@ import (
 	"grapevine/store"
 )
 
-// Limits of a file. Their product with atOnce bounds the memory.
+// Limits per file. Multiplied by atOnce, they bound the memory use.
 const (
-	// MaxLine bounds the bytes of a line. It has room for a post of four-byte characters, each of
-	// them escaped.
+	// MaxLine is the maximum size of a line in bytes. It fits a post of four-byte characters, all
+	// of them escaped.
 	MaxLine = 256 << 10
-	// atOnce is how many files a node takes at once.
+	// atOnce is the maximum number of concurrent imports on a node.
 	atOnce = 4
 
-	// The more lines a batch has, the more of them share a write to their partition.
+	// Larger batches let more lines share one write to their partition.
 	batchLines = 10_000
 	batchBytes = 4 << 20
-	// remembered bounds the ids of the source that a file need not look up again.
+	// maxCachedIDs limits the source ids that an import caches to avoid repeated lookups.
 	remembered = 50_000
 )
 
@@ -49,7 +49,7 @@ type Config struct {
 	Now         func() time.Time
 }
 
-// Service takes files. It is safe for concurrent use.
+// Service imports files. It is safe for concurrent use.
 type Service struct {
 	Config
 	files chan struct{}
@@ -58,11 +58,12 @@ type Service struct {
 // New returns the service.
 func New(cfg Config) *Service { return &Service{cfg, make(chan struct{}, atOnce)} }
 
-// Take takes a file to its end. Source names where the ids in it are from: the same id of another
-// source is another thing. Zone, which may be nil, is that of times which name none. Tell is called after each batch with what is to be said of its lines:
-// those that were refused and, with ids, also what the others are here.
+// Import imports a whole file. Source is the namespace of the file's ids: equal ids from different
+// sources are unrelated. Zone, which may be nil, is the time zone for times without one. After each
+// batch, onBatch is called with the results of the rejected lines and, if ids is set, the local ids
+// of the others.
 //
-// After an error, what was taken stays, and done says how much that is.
+// After an error, the data imported so far is kept, and done reports how much that is.
 func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone *time.Location, ids bool, tell func([]social.BulkLine) error) (done social.BulkDone, err error) {
 	select {
 	case s.files <- struct{}{}:
@@ -95,7 +96,7 @@ func (s *Service) Take(ctx context.Context, file io.Reader, source string, zone 
 	return done, nil
 }
 
-// report adds a batch to the counts, and returns what is to be said of its lines.
+// report adds a batch to the counts and returns the line results to report.
 func report(batch []*line, ids bool, done *social.BulkDone) (told []social.BulkLine) {
 	for _, l := range batch {
 		done.Lines++

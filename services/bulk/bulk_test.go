@@ -20,7 +20,7 @@ import (
 	"grapevine/store"
 )
 
-// world is a cluster that takes files.
+// world is a cluster that imports files.
 type world struct {
 	*bulk.Service
 	t     *testing.T
@@ -55,7 +55,7 @@ func (w *world) must(err error) {
 	}
 }
 
-// take takes a file, and returns what was said of its lines, as "LINE FIELD".
+// importFile imports a file and returns the rejected lines as "LINE FIELD".
 func (w *world) take(file string) (done social.BulkDone, refused []string) {
 	w.t.Helper()
 	done, err := w.Take(w.t.Context(), strings.NewReader(file), "", nil, false, func(lines []social.BulkLine) error {
@@ -68,7 +68,7 @@ func (w *world) take(file string) (done social.BulkDone, refused []string) {
 	return done, refused
 }
 
-// all returns every row that there is, with its value.
+// all returns every row with its value.
 func (w *world) all() map[string]string {
 	w.t.Helper()
 	all := map[string]string{}
@@ -83,8 +83,8 @@ func (w *world) all() map[string]string {
 	return all
 }
 
-// village is a file as some editors save it: with a byte order mark, \r\n and an empty line at
-// its end. Some lines have times.
+// sampleFile is formatted as some editors save files: with a byte order mark, \r\n and a trailing
+// empty line. Some lines have times.
 const village = "\ufeff" + `{"type":"user","id":"17","username":"Ada","bio":"of numbers","created_at":"1999-05-01T12:00:00Z"}` + "\r\n" +
 	`{"type":"user","id":"18","username":"bob"}` + "\r\n" +
 	`{"type":"follow","user":"18","other":"17"}` + "\r\n" +
@@ -137,7 +137,7 @@ func TestAReplyWithoutAVisibilityIsNoMorePublicThanItsParent(t *testing.T) {
 	})
 }
 
-// Whichever write fails, the file can be sent again, and all is as if it had come once.
+// Whichever write fails, resending the file gives the same result as one successful import.
 func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.take(village)
@@ -167,7 +167,7 @@ func TestAFileThatIsSentAgainChangesNothingAlsoAfterAFailure(t *testing.T) {
 				t.Fatalf("failing at write %d: %v", fails, err)
 			}
 			w.rows.Fail(nil)
-			time.Sleep(time.Second) // lines without a time would get another one
+			time.Sleep(time.Second) // lines without a time would now get a different one
 			done, refused := w.take(village)
 			if len(w.all()) != families || len(refused) > 0 || done.Lines != 6 {
 				t.Errorf("failing at write %d: then %+v, refused %q, %d rows instead of %d", fails, done, refused, len(w.all()), families)
@@ -246,7 +246,7 @@ func TestAnAccountHasNoPasswordUntilALineBringsAHash(t *testing.T) {
 			t.Error("an account without a password lets somebody in")
 		}
 		phc := w.hash("correct horse")
-		for _, hash := range []string{phc, w.hash("another one")} { // only the first is taken
+		for _, hash := range []string{phc, w.hash("another one")} { // only the first is used
 			line := fmt.Sprintf(`{"type":"user","id":"17","username":"ada","password_hash":%q}`, hash)
 			if done, _ := w.take(line); done.Unchanged != 1 {
 				t.Errorf("%+v", done)
@@ -256,7 +256,7 @@ func TestAnAccountHasNoPasswordUntilALineBringsAHash(t *testing.T) {
 	})
 }
 
-// hash returns the hash of a password, from the account of somebody who has it.
+// hash returns the hash of a password, read from an account that has this password.
 func (w *world) hash(password string) string {
 	w.t.Helper()
 	made, err := w.users.Create(w.t.Context(), social.NewUser{Username: "somebody" + fmt.Sprint(len(password)), Password: password})

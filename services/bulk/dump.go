@@ -14,17 +14,17 @@ import (
 	"grapevine/services/social"
 )
 
-// Databases do not dump quite what social.BulkUser and the types beside it declare. This file turns
-// the one into the other.
+// Database dumps differ slightly from the format of social.BulkUser and the related types. This
+// file converts them.
 
-// unwrapped returns a line without the brackets and commas of an array with an object on each line,
-// as json_agg and sqlite3 -json write it.
+// unwrapped strips the brackets and commas from a line of an array with one object per line, as
+// written by json_agg and sqlite3 -json.
 func unwrapped(line []byte) []byte {
 	return bytes.TrimRight(bytes.TrimLeft(bytes.TrimSpace(line), "[, \t"), "], \t")
 }
 
-// normalize returns the type of a line, and the line as that type declares it: without members that
-// are null, with numbers as text, and with its time in RFC 3339.
+// normalize returns a line's type and the line in that type's format: without null members, with
+// numbers as strings, and with its time in RFC 3339.
 func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ error) {
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal(line, &raw); err != nil {
@@ -39,7 +39,7 @@ func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ 
 		switch name = strings.ToLower(name); {
 		case text == "null":
 		case name == "created_at":
-			_ = json.Unmarshal(value, &text) // what is no string stays as it is written
+			_ = json.Unmarshal(value, &text) // non-strings keep their literal form
 			at, err := parseTime(strings.TrimSpace(text), zone)
 			if err != nil {
 				return "", nil, err
@@ -68,11 +68,11 @@ func normalize(line []byte, zone *time.Location) (kind string, normal []byte, _ 
 // idMembers are the members that hold ids. 17, 17.0 and "17" are the same id.
 var idMembers = []string{"id", "user", "other", "author", "post", "reply_to"}
 
-// timestamp matches a date, and after it perhaps a time, and perhaps UTC or an offset.
+// timestamp matches a date, optionally followed by a time and by UTC or an offset.
 var timestamp = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:[.,]\d+)?)?)? ?(?:(Z|UTC|GMT|[+-][\d:]+)(?: [A-Z]+)?)?$`)
 
-// parseTime reads a time as SQL writes it, or as a number since 1970. It returns nil for what stands
-// for none: an empty text, or MySQL's zero date.
+// parseTime parses an SQL timestamp or a Unix time. It returns nil for an empty string and for
+// MySQL's zero date.
 func parseTime(text string, zone *time.Location) (*time.Time, error) {
 	if text == "" || strings.HasPrefix(text, "0000-00-00") {
 		return nil, nil
@@ -103,8 +103,8 @@ func parseTime(text string, zone *time.Location) (*time.Time, error) {
 	return &at, nil
 }
 
-// sinceEpoch reads seconds since 1970 or, going by the size of the number, milli-, micro- or
-// nanoseconds. A small number is rather a date such as 20240501, or a Julian day.
+// sinceEpoch parses a Unix time in seconds or, depending on its magnitude, in milli-, micro- or
+// nanoseconds. A small number is more likely a date such as 20240501, or a Julian day.
 func sinceEpoch(n float64) (*time.Time, error) {
 	if !(n >= 1e8 && n < 1e19) {
 		return nil, social.InvalidField("created_at", "as a number, must be Unix seconds after 1973, such as 1714564800; write earlier times as strings")

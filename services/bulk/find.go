@@ -10,13 +10,14 @@ import (
 	"grapevine/store"
 )
 
-// place is an account or a post here.
+// entity is a local account or post.
 type place struct {
 	id     string
 	author string // of a post
-	line   int    // that made it, 0 if it was here before
+	line   int    // the line that created it, 0 if it already existed
 	gone   bool   // it was deleted
-	// visibility is that of a post, or the default of an account. Recipients are those of a direct post.
+	// visibility is the post's visibility or the account's default. recipients is set for a direct
+	// post.
 	visibility social.Visibility
 	recipients []string
 }
@@ -29,7 +30,7 @@ func postPlace(p social.Post, line int) place {
 	return at
 }
 
-// findUsers finds the accounts that the lines of a batch name.
+// findUsers looks up the accounts that a batch refers to.
 func (t *taking) findUsers(ctx context.Context, batch []*line) error {
 	var refs []string
 	asked := map[string]bool{}
@@ -63,7 +64,7 @@ func (t *taking) findUsers(ctx context.Context, batch []*line) error {
 	return nil
 }
 
-// idsOf returns the ids here of the accounts that refs name, "" for one that is not here.
+// idsOf returns the local ids of the accounts that refs name, "" for an unknown one.
 func (t *taking) idsOf(ctx context.Context, refs []string) ([]string, error) {
 	ids, names, keys := make([]string, len(refs)), make([]string, len(refs)), make([]store.Key, len(refs))
 	for i, ref := range refs {
@@ -92,7 +93,7 @@ func (t *taking) idsOf(ctx context.Context, refs []string) ([]string, error) {
 				return nil, err
 			}
 		case isID:
-			ids[i] = ref // one that is from here
+			ids[i] = ref // already a local id
 		default:
 			ids[i] = named[i]
 		}
@@ -113,8 +114,8 @@ func (l *line) people() []string {
 	return nil
 }
 
-// findPosts finds the posts of a batch that came before, and those that its lines name. Kept has
-// the ids that an earlier attempt has chosen for posts that are not made yet.
+// findPosts looks up the batch's posts that were imported before, and the posts that its lines
+// refer to. kept holds the ids that an earlier attempt chose for posts that were not created yet.
 func (t *taking) findPosts(ctx context.Context, batch []*line) (kept map[string]string, err error) {
 	own, others := map[string]bool{}, map[string]bool{}
 	for _, l := range batch {
@@ -134,13 +135,13 @@ func (t *taking) findPosts(ctx context.Context, batch []*line) (kept map[string]
 		}
 	}
 	kept = map[string]string{}
-	if err := t.lookUp(ctx, own, t.read, kept); err != nil { // most are new: no majority need confirm that
+	if err := t.lookUp(ctx, own, t.read, kept); err != nil { // most are new, so skip the quorum read
 		return nil, err
 	}
 	return kept, t.lookUp(ctx, others, t.surely, kept)
 }
 
-// lookUp finds posts by their ids at the source or here.
+// lookUp finds posts by source id or local id.
 func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(context.Context, []store.Key) ([]crdt.Row, error), kept map[string]string) error {
 	var ids []string
 	var keys []store.Key
@@ -184,13 +185,13 @@ func (t *taking) lookUp(ctx context.Context, refs map[string]bool, read func(con
 			return err
 		}
 		if t.posts[ref] = postPlace(p, 0); p.RepostOf != "" {
-			delete(t.posts, ref) // it has no text to answer or to like
+			delete(t.posts, ref) // it has no text to reply to or like
 		}
 	}
 	return nil
 }
 
-// user returns the account that a member of a line names.
+// user returns the account that a field of a line refers to.
 func (t *taking) user(l *line, field, ref string) (string, error) {
 	if u, known := t.users[ref]; known && u.line < l.number {
 		return u.id, nil
@@ -198,7 +199,7 @@ func (t *taking) user(l *line, field, ref string) (string, error) {
 	return "", social.InvalidField(field, "does not match an existing account or an earlier line; use @name for an account that is not from this source")
 }
 
-// postOf returns the post that a member of a line names.
+// postOf returns the post that a field of a line refers to.
 func (t *taking) postOf(l *line, field, ref string) (place, error) {
 	if p, known := t.posts[ref]; known && !p.gone && p.line < l.number {
 		return p, nil

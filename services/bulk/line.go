@@ -14,8 +14,8 @@ import (
 	"grapevine/services/social"
 )
 
-// line is a line of a file, and what became of it. One of user, follow, post and like is set,
-// unless it was refused.
+// line is a line of a file and its import result. One of user, follow, post and like is set, unless
+// the line was rejected.
 type line struct {
 	number int
 	user   *social.BulkUser
@@ -23,8 +23,8 @@ type line struct {
 	post   *social.BulkPost
 	like   *social.BulkLike
 
-	id      string // here, of an account or a post
-	made    bool   // it was not there before
+	id      string // local id of the account or post
+	made    bool   // it was newly created
 	refused error
 }
 
@@ -32,10 +32,10 @@ type line struct {
 type reader struct {
 	*bufio.Reader
 	number int
-	zone   *time.Location // of times that name none; nil refuses them
+	zone   *time.Location // for times without a zone; nil rejects them
 }
 
-// batch returns the next lines, without empty ones. The error is io.EOF with the last.
+// batch returns the next non-empty lines. It returns io.EOF with the last batch.
 func (r *reader) batch() (batch []*line, err error) {
 	for size := 0; len(batch) < batchLines && size < batchBytes; {
 		b, long, err := r.next()
@@ -58,7 +58,7 @@ func (r *reader) batch() (batch []*line, err error) {
 	return batch, nil
 }
 
-// next returns the next line. Long says that it is left out, since it is too long.
+// next returns the next line. long reports that the line was skipped because it is too long.
 func (r *reader) next() (b []byte, long bool, err error) {
 	for {
 		part, err := r.ReadSlice('\n')
@@ -73,7 +73,7 @@ func (r *reader) next() (b []byte, long bool, err error) {
 	}
 }
 
-// parse reads a line, or returns why it is refused.
+// parse parses a line, or returns the reason for rejecting it.
 func (l *line) parse(b []byte, zone *time.Location) error {
 	if !utf8.Valid(b) {
 		return social.Errorf(social.Invalid, "the line is not UTF-8; save the file in UTF-8")
@@ -108,7 +108,7 @@ func decode(b []byte, into any) error {
 	return nil
 }
 
-// malformed says what is wrong with the JSON of a line.
+// malformed describes the JSON error in a line.
 func malformed(err error) error {
 	var kind *json.UnmarshalTypeError
 	surplus, isSurplus := strings.CutPrefix(err.Error(), "json: unknown field ")
@@ -121,7 +121,7 @@ func malformed(err error) error {
 	return social.Errorf(social.Invalid, "must be one JSON object on its own line")
 }
 
-// checkID checks the id at the source of an account or a post.
+// checkID validates the source id of an account or a post.
 func checkID(id string) error {
 	if id == "" || len(id) > social.MaxSourceID {
 		return social.InvalidField("id", "must be the source system's ID, 1 to %d bytes long", social.MaxSourceID)

@@ -10,21 +10,21 @@ import (
 	"grapevine/store"
 )
 
-// What has an id at the source.
+// The kinds of object that have a source id.
 const (
 	ofUser = "user"
 	ofPost = "post"
 )
 
-// taking is the state of a file.
+// importer is the state of one file's import.
 type taking struct {
 	*Service
 	source string
-	// users and posts have what ids of the source stand for, as far as it is known.
+	// users and posts cache the local entities by source id.
 	users, posts map[string]place
 }
 
-// take makes what the lines of a batch say, and sets what became of each.
+// importBatch imports the lines of a batch and sets the result of each.
 func (t *taking) take(ctx context.Context, batch []*line) error {
 	for _, known := range []map[string]place{t.users, t.posts} {
 		if len(known) > remembered {
@@ -54,7 +54,7 @@ func (t *taking) take(ctx context.Context, batch []*line) error {
 	return t.remember(ctx, acts)
 }
 
-// make writes acts, and sets which lines made something.
+// create writes actions and records which lines created something.
 func (t *taking) make(ctx context.Context, acts []*act) error {
 	err := t.write(ctx, acts)
 	for _, a := range acts {
@@ -63,7 +63,7 @@ func (t *taking) make(ctx context.Context, acts []*act) error {
 	return err
 }
 
-// acts returns what is to be written for the posts, follows and likes of a batch.
+// actions returns the actions for the posts, follows and likes of a batch.
 func (t *taking) acts(ctx context.Context, batch []*line, kept map[string]string) (acts []*act, err error) {
 	var texts []string
 	for _, l := range batch {
@@ -147,7 +147,8 @@ func (t *taking) newPost(l *line, kept string, called map[string]string) ([]stor
 	return ms, err
 }
 
-// people returns whom a reply to a post is for: its author and its recipients, without the one who replies.
+// people returns the recipients of a reply to a post: the post's author and recipients, except the
+// user who replies.
 func (p place) people(replying string) (ids []string) {
 	for _, id := range append([]string{p.author}, p.recipients...) {
 		if id != replying && !slices.Contains(ids, id) {
@@ -184,7 +185,8 @@ func (t *taking) newLike(l *line) ([]store.Mutation, error) {
 	return t.quietly(schema.Liked(user, post.id), l.like.CreatedAt)
 }
 
-// quietly makes a follow or a like. Fan-out ends it if there is a block.
+// putQuiet returns the mutation for a follow or like that sends no notification. Fan-out removes it
+// if there is a block.
 func (t *taking) quietly(k store.Key, at *time.Time) ([]store.Mutation, error) {
 	m := store.Mutation{Key: k, Op: store.Put, If: store.IfAbsent, Value: schema.Quiet}
 	if at != nil {
@@ -196,8 +198,8 @@ func (t *taking) quietly(k store.Key, at *time.Time) ([]store.Mutation, error) {
 	return []store.Mutation{m}, nil
 }
 
-// keepIDs records the ids of posts whose lines have no time, before the posts are made: another
-// attempt would choose others.
+// keepIDs stores the ids of posts whose lines have no time, before the posts are created, because a
+// retry would choose different ids.
 func (t *taking) keepIDs(ctx context.Context, acts []*act, kept map[string]string) (rest []*act, err error) {
 	var timeless []*act
 	for _, a := range acts {
@@ -223,7 +225,7 @@ func (t *taking) keepIDs(ctx context.Context, acts []*act, kept map[string]strin
 	return rest, nil
 }
 
-// remember records what became of posts, after they were made.
+// recordImported marks posts as imported after they were created.
 func (t *taking) remember(ctx context.Context, acts []*act) error {
 	var made []*act
 	for _, a := range acts {
@@ -238,7 +240,7 @@ func (t *taking) imported(l *line, made bool) store.Mutation {
 	return store.Mutation{Key: schema.Imported(t.source, ofPost, l.post.ID), Op: store.Put, Value: schema.EncodeImported(l.id, made)}
 }
 
-// when returns the time of a thing, to the millisecond.
+// when returns at, or the current time if at is nil, truncated to milliseconds.
 func (t *taking) when(at *time.Time) time.Time {
 	if at == nil {
 		return t.Now().UTC().Truncate(time.Millisecond)

@@ -14,14 +14,14 @@ import (
 	"grapevine/store"
 )
 
-// newcomer is an account that a batch makes.
+// newAccount is an account that a batch creates.
 type newcomer struct {
 	account act
 	name    act
-	taken   bool // somebody had the name before
+	taken   bool // the name was already claimed
 }
 
-// makeUsers makes the accounts of a batch. First it claims their names.
+// makeUsers creates the accounts of a batch, after claiming their names.
 func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 	var mine []*line
 	var keys []store.Key
@@ -67,8 +67,8 @@ func (t *taking) makeUsers(ctx context.Context, batch []*line) error {
 	return nil
 }
 
-// newcomer returns the account that a line makes, or refuses the line. The row that remembers the
-// account lies in its slot, so that both are written at once.
+// newAccount returns the account that a line creates, or rejects the line. The schema.Imported row
+// is in the account's slot, so both are written atomically.
 func (t *taking) newcomer(l *line) *newcomer {
 	u := l.user
 	ms, username, err := users.Imported(social.User{
@@ -86,11 +86,11 @@ func (t *taking) newcomer(l *line) *newcomer {
 	}
 }
 
-// sameBut reports whether two ids differ in their times alone, which are the first ten
-// characters. The rest follows from the id at the source.
+// sameExceptTime reports whether two ids differ only in their times, which are the first ten
+// characters. The rest is derived from the source id.
 func sameBut(a, b string) bool { return len(a) == len(b) && a[10:] == b[10:] }
 
-// settle claims the names of newcomers, and makes the accounts of those who got theirs.
+// claimAndCreate claims the names of new accounts, and creates those whose claim succeeded.
 func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 	var names, accounts []*act
 	claims := make([]store.Key, len(fresh))
@@ -104,7 +104,7 @@ func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 	for i, n := range fresh {
 		holder, taken := rows[i].First()
 		if l := n.account.line; taken && sameBut(string(holder.Value), l.id) {
-			l.id = string(holder.Value) // an earlier attempt ended after it had claimed the name
+			l.id = string(holder.Value) // an earlier attempt stopped after claiming the name
 			n = t.newcomer(l)
 			fresh[i] = n
 		}
@@ -115,7 +115,7 @@ func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 	if err := t.write(ctx, names); err != nil {
 		return err
 	}
-	// A name that somebody has may be free again, or that of this very account.
+	// A claimed name may be free again, or may belong to this same account.
 	group, within := errgroup.WithContext(ctx)
 	group.SetLimit(writers)
 	for _, n := range fresh {
@@ -134,7 +134,7 @@ func (t *taking) settle(ctx context.Context, fresh []*newcomer) error {
 	return t.make(ctx, accounts)
 }
 
-// claim claims the name of a newcomer by itself.
+// claim claims the name of a single new account.
 func (t *taking) claim(ctx context.Context, n *newcomer) error {
 	name := n.name.mutations[0].Key.Sort
 	err := t.Users.Claim(ctx, name, n.account.line.id)
@@ -147,8 +147,8 @@ func (t *taking) claim(ctx context.Context, n *newcomer) error {
 	return err
 }
 
-// meet takes a line about an account that came before. If it has no password or address, the line
-// may give it one.
+// updateExisting handles a line for an account that was imported before. The line may add a
+// password or an address if the account has none.
 func (t *taking) meet(ctx context.Context, l *line, known crdt.Row) (err error) {
 	if l.id, _, err = schema.DecodeImported(known); err != nil || l.user.PasswordHash+l.user.Email == "" {
 		return err

@@ -15,27 +15,27 @@ import (
 )
 
 const (
-	// writers bounds the writes of a file that are made at once. Those that wait together share a
-	// commit on each owner, so few of them would wait for one commit after another. With writeRows
-	// it bounds how long a commit takes, for which other clients wait too.
+	// writers is the maximum number of concurrent writes per file. Concurrent writes share a commit
+	// on each owner, so a low limit would make them wait for one commit after another. Together
+	// with writeRows, it limits the duration of a commit, which also delays other clients.
 	writers    = 64
 	writeRows  = 400
-	writeBytes = store.MaxWrite / 4 // by estimate
+	writeBytes = store.MaxWrite / 4 // estimated
 	rowBytes   = 128                // overhead of a row beyond its key and value
 	readRows   = 1000
-	// patience bounds how long a file waits for owners that are away or busy.
+	// retryTimeout is how long an import waits for unreachable or busy owners.
 	patience = 30 * time.Second
 )
 
-// act is what one line writes, in one slot.
+// action is the mutations of one line, all in one slot.
 type act struct {
 	line      *line
 	mutations []store.Mutation
-	exists    bool // a row was there that must not be
+	exists    bool // a row that must be absent already existed
 }
 
-// write writes acts, those of a partition together. One owner checks all writes of a partition, so
-// of two runs of a file only one makes a row.
+// write writes actions, grouped by partition. One owner checks all writes of a partition, so only
+// one of two imports of a file creates a given row.
 func (t *taking) write(ctx context.Context, acts []*act) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(writers)
@@ -45,7 +45,7 @@ func (t *taking) write(ctx context.Context, acts []*act) error {
 	return group.Wait()
 }
 
-// pack divides acts into writes. The second act on a row finds that of the first.
+// pack groups actions into writes. A second action on the same row is marked as existing.
 func (t *taking) pack(acts []*act) (writes [][]*act) {
 	type parcel struct{ at, rows, bytes int }
 	open := map[store.Partition]*parcel{}
@@ -75,8 +75,8 @@ func (t *taking) pack(acts []*act) (writes [][]*act) {
 	return writes
 }
 
-// writeTogether writes acts of one partition. If a row exists that must not, it finds out whose
-// by halves.
+// writeTogether writes actions of one partition. If a row already exists, it finds the responsible
+// action by bisection.
 func (t *taking) writeTogether(ctx context.Context, acts []*act) error {
 	w := store.Write{Serial: true}
 	for _, a := range acts {
@@ -118,8 +118,8 @@ func (t *taking) readNow(ctx context.Context, keys []store.Key) ([]crdt.Row, err
 	return rows, nil
 }
 
-// surely reads rows like read, and those that are missing again from a majority: they may have
-// been written through another node a moment ago.
+// readConfirmed is like read, but rereads missing rows from a quorum, because they may have just
+// been written through another node.
 func (t *taking) surely(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
 	rows, err := t.read(ctx, keys)
 	if err != nil {
@@ -134,7 +134,7 @@ func (t *taking) surely(ctx context.Context, keys []store.Key) ([]crdt.Row, erro
 	}
 	found, err := t.readNow(schema.Majority(ctx), missing)
 	if errors.Is(err, store.ErrUnavailable) {
-		return rows, nil // the first answer stands
+		return rows, nil // fall back to the first result
 	}
 	for i, row := range found {
 		rows[at[i]] = row
@@ -142,7 +142,7 @@ func (t *taking) surely(ctx context.Context, keys []store.Key) ([]crdt.Row, erro
 	return rows, err
 }
 
-// patiently repeats what fails because owners of the data are away or busy.
+// withRetry retries do while it fails because owners are unreachable or busy.
 func patiently(ctx context.Context, do func() error) error {
 	deadline := time.Now().Add(patience)
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {

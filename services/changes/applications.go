@@ -14,12 +14,12 @@ import (
 	"grapevine/store"
 )
 
-// maxKeys bounds the keys that are listed.
+// maxKeys is the maximum number of keys listed.
 const maxKeys = 1000
 
-// Applications creates, lists, checks and revokes the keys of applications. A key that was made
-// without a node, or by an earlier release, is listed from its first use. All fields are required.
-// It is safe for concurrent use.
+// Applications creates, lists, checks and revokes application keys. A key created offline, or by an
+// earlier release, is listed after its first use. All fields are required. It is safe for
+// concurrent use.
 type Applications struct {
 	Keys Keys
 	Rows store.Rows
@@ -31,8 +31,8 @@ var (
 	errKeyRevoked = social.Errorf(social.Unauthenticated, "the key was revoked or has expired; create a new one with `grapevine applications create NAME`")
 )
 
-// Authenticate returns what a key opens. It fails with Unauthenticated unless the key is valid, and
-// with the store's error if revocations cannot be read.
+// Authenticate decodes and verifies a key. It fails with Unauthenticated unless the key is valid,
+// and with the store's error if revocations cannot be read.
 func (a *Applications) Authenticate(ctx context.Context, text string) (Key, error) {
 	k, ok := a.Keys.Open(text, a.Now())
 	if !ok {
@@ -47,14 +47,15 @@ func (a *Applications) Authenticate(ctx context.Context, text string) (Key, erro
 		return Key{}, errKeyRevoked
 	}
 	if !rows[2].Exists() {
-		// The key is good without being listed, and the next use tries again. The write is no part
-		// of the client's session.
+		// The key is valid even if it is not listed, and the next use retries. The write is not
+		// part of the client's session.
 		_ = a.record(store.WithRequest(ctx, &store.Request{}), d)
 	}
 	return k, nil
 }
 
-// Check fails with Unauthenticated if a key that Authenticate took has since expired or been revoked.
+// Check fails with Unauthenticated if a key that Authenticate accepted has since expired or been
+// revoked.
 func (a *Applications) Check(ctx context.Context, k Key) error {
 	if !a.Now().Before(k.Until) {
 		return errKeyRevoked
@@ -80,7 +81,7 @@ func revocationsOf(d social.ApplicationKey) []store.Key {
 	return []store.Key{schema.ApplicationKey(schema.KeyRevoked, d.ID), schema.ApplicationKey(schema.KeysRevoked, shortHash(d.Application))}
 }
 
-// isRevoked reads the rows of revocationsOf.
+// isRevoked reports whether the rows named by revocationsOf revoke the key.
 func isRevoked(d social.ApplicationKey, rows []crdt.Row) bool {
 	return rows[0].Exists() || slices.ContainsFunc(rows[1].Births, func(b crdt.Birth) bool {
 		var upTo time.Time
@@ -88,7 +89,7 @@ func isRevoked(d social.ApplicationKey, rows []crdt.Row) bool {
 	})
 }
 
-// Create makes a key. Only its result has the key's text.
+// Create creates a key. The key's text is available only in the result.
 func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (social.ApplicationKey, error) {
 	now := a.Now().Truncate(time.Millisecond)
 	k := Key{Application: n.Application, Public: n.PublicOnly, Issued: now, Until: now.AddDate(0, 0, n.Days).Truncate(time.Second)}
@@ -102,7 +103,7 @@ func (a *Applications) Create(ctx context.Context, n social.NewApplicationKey) (
 	return d, err
 }
 
-// record lists a key, and removes the rows of those that have expired.
+// record adds a key to the list, and removes the rows of expired keys.
 func (a *Applications) record(ctx context.Context, d social.ApplicationKey) error {
 	known, err := a.known(ctx)
 	if err != nil {
@@ -110,7 +111,7 @@ func (a *Applications) record(ctx context.Context, d social.ApplicationKey) erro
 	}
 	ms := []store.Mutation{listing(d)}
 	for _, old := range known {
-		// A day later, so that no node whose clock is slow takes a revoked key again.
+		// Wait a day, so that a node with a slow clock does not accept a revoked key again.
 		if a.Now().Sub(old.ExpiresAt) > 24*time.Hour {
 			ms = append(ms, store.Mutation{Key: listing(old).Key, Op: store.Remove}, store.Mutation{Key: revocationsOf(old)[0], Op: store.Remove})
 		}
@@ -162,8 +163,8 @@ func (a *Applications) List(ctx context.Context) ([]social.ApplicationKey, error
 	return all, nil
 }
 
-// Revoke revokes keys, and returns those of them that are known. When it returns, all owners in
-// reach have the revocation.
+// Revoke revokes keys and returns the known ones among them. When it returns, all reachable owners
+// have the revocation.
 func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, error) {
 	revoked, ms, err := a.named(ctx, r)
 	if err != nil {
@@ -179,7 +180,8 @@ func (a *Applications) Revoke(ctx context.Context, r social.KeyRevocation) ([]so
 	return revoked, nil
 }
 
-// named returns the known keys that a revocation names, and what it writes besides their own rows.
+// named returns the known keys that a revocation matches, and the mutations to write in addition to
+// their own rows.
 func (a *Applications) named(ctx context.Context, r social.KeyRevocation) ([]social.ApplicationKey, []store.Mutation, error) {
 	if len(slices.DeleteFunc([]string{r.ID, r.Key, r.Application}, func(s string) bool { return s == "" })) != 1 {
 		return nil, nil, social.InvalidField("id", "give exactly one of id, key and application")

@@ -1,6 +1,6 @@
-// Package changes is the change feed: it tells readers of everything that users do, as it is
-// created, changed or deleted, on any node and from any earlier place. DESIGN.md has what it
-// promises and how.
+// Package changes implements the change feed. It streams every object that users create, change or
+// delete, from any node and starting at any earlier position. DESIGN.md describes the guarantees
+// and the implementation.
 package changes
 
 import (
@@ -24,21 +24,21 @@ import (
 // ErrDraining is returned once the node is being stopped.
 var ErrDraining = errors.New("changes: the node is shutting down")
 
-// MaxReaders bounds the readers of a node. Each may hold some megabytes.
+// MaxReaders is the maximum number of readers per node. Each may hold a few megabytes.
 const MaxReaders = 32
 
 // Nodes gives access to the nodes of the cluster. Node names are opaque, and "" is this node.
 type Nodes interface {
-	// Cluster returns the name of the cluster, which a restored one does not share.
+	// Cluster returns the name of the cluster. A restored cluster has a different name.
 	Cluster() string
 	// Partitions returns the number of partitions, 0 while it is unknown.
 	Partitions() int
 	// Slots returns the first and the last slot of a partition.
 	Slots(p store.Partition) (first, last store.Slot)
-	// Hosts returns the owners of a partition that can be asked, best first. This node is the
-	// only one if it owns the partition and has caught up.
+	// Hosts returns the available owners of a partition, best first. It returns only this node if
+	// it owns the partition and has caught up.
 	Hosts(p store.Partition) []string
-	// Lives reports whether a replica is that of a member of the cluster.
+	// IsMember reports whether a replica belongs to a current member of the cluster.
 	Lives(r causal.Replica) bool
 	// Ask sends a request to another node, where Service.Answer handles it.
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
@@ -47,36 +47,37 @@ type Nodes interface {
 // Store is the part of the replicated store that the feed reads.
 type Store interface {
 	store.Copies
-	// Last and Appended are those of store.ChangeLog.
+	// Last and Appended are as in store.ChangeLog.
 	Last() uint64
 	Appended(...store.Family) (appended <-chan struct{}, stop func())
 }
 
-// Rows is the part of store.Rows in which the places of groups are kept, and answered posts are found.
+// Rows is the part of store.Rows used to store the positions of groups and to look up the parents
+// of replies.
 type Rows interface {
 	GetMany(ctx context.Context, ks []store.Key) ([]crdt.Row, error)
 	Scan(ctx context.Context, r store.Range) ([]store.Entry, error)
 	Write(ctx context.Context, w store.Write) (store.Receipt, error)
 }
 
-// Config holds the dependencies of a Service. All up to Announce are required.
+// Config holds the dependencies of a Service. All fields up to Announce are required.
 type Config struct {
 	Store Store
 	Nodes Nodes
 	Rows  Rows
-	// Announce sends a message to all other nodes, where Service.Hear handles it. It must not
-	// block.
+	// Announce sends a message to all other nodes, where Service.HandleAnnouncement handles it. It
+	// must not block.
 	Announce func(message []byte)
 	Now      func() time.Time      // the wall clock; nil means time.Now
 	Logger   *slog.Logger          // nil means none
 	Metrics  prometheus.Registerer // nil means none
 }
 
-// Service serves the readers of a node, and those of others as far as they follow partitions
-// that this node has. It is safe for concurrent use.
+// Service serves this node's readers, and other nodes' readers that follow this node's partitions.
+// It is safe for concurrent use.
 type Service struct {
 	cfg     Config
-	boot    []byte // tells this process from others
+	boot    []byte // identifies this process
 	drained chan struct{}
 	metrics *metrics
 
@@ -87,7 +88,7 @@ type Service struct {
 	groups *groups
 }
 
-// New returns a Service. It starts nothing before there is a reader.
+// New returns a Service. It starts no goroutines until there is a reader.
 func New(cfg Config) *Service {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -108,14 +109,14 @@ func (s *Service) Drain() {
 	}
 }
 
-// Beginning is the cursor before everything that there is.
+// Beginning is the cursor before all data.
 const Beginning = "beginning"
 
-// Open returns a reader behind a cursor. An empty cursor means from now on. The reader must be
-// closed. Errors are ErrCursor, ErrDraining, store.ErrUnavailable and social.Errors.
+// Open returns a reader that starts after a cursor. An empty cursor means from now on. The reader
+// must be closed. Errors are ErrCursor, ErrDraining, store.ErrUnavailable and social.Errors.
 //
-// If a group is named, its readers share the partitions, on all nodes. They begin where the group
-// has acknowledged what it got, and behind the cursor where it has not.
+// If group is set, the group's readers on all nodes share the partitions. Each partition starts at
+// the group's acknowledged position or, if it has none, after the cursor.
 func (s *Service) Open(cursor string, f Filter, group string) (*Reader, error) {
 	if group != "" {
 		if err := checkGroup("group", group); err != nil {

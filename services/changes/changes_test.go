@@ -25,7 +25,7 @@ type world struct {
 	*servicetest.Store
 	service *changes.Service
 	cluster string
-	cut     uint64 // the newest change that the log no longer has
+	cut     uint64 // the newest change that was dropped from the log
 }
 
 func inWorld(t *testing.T, test func(*world)) {
@@ -49,7 +49,7 @@ func (w *world) Ask(context.Context, string, []byte) ([]byte, error) {
 	return nil, errors.New("there is no other node")
 }
 
-// Look hides the changes that the log no longer has.
+// View hides the changes that were dropped from the log.
 func (w *world) Look(ctx context.Context, fn func(store.Look) error) error {
 	return w.Store.Look(ctx, func(l store.Look) error { return fn(shortLog{l, w.cut}) })
 }
@@ -95,14 +95,14 @@ func follows(a, b string) store.Mutation {
 	return store.Mutation{Key: schema.Following(a, b), Op: store.Put}
 }
 
-// reverse is what somebody has who takes all changes.
+// mirror is the state of a consumer that applies all changes.
 type reverse struct {
 	objects map[string]json.RawMessage // by type and id
 	lines   []string                   // since the last call of read
 	cursor  string
 }
 
-// read takes what there is until the reader has everything.
+// read applies changes until the reader has caught up.
 func (w *world) read(m *reverse, f changes.Filter) {
 	w.t.Helper()
 	r, err := w.service.Open(m.cursor, f, "")
@@ -202,7 +202,7 @@ func TestAReaderIsToldAtOnceOfWhatHappensWhileItWaits(t *testing.T) {
 	})
 }
 
-// TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed: what was deleted meanwhile must go.
+// Objects that were deleted in the meantime must be removed.
 func TestAReaderThatWasAwayTooLongGetsThePartsAnewThatItMissed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		m := &reverse{cursor: changes.Beginning}
@@ -234,7 +234,7 @@ func TestACursorOfAnotherClusterLeadsToEverythingAnew(t *testing.T) {
 	})
 }
 
-// TestNothingIsToldBeforeThatToWhichItBelongs, in whatever order writes reach the node.
+// This holds in whatever order the writes reach the node.
 func TestNothingIsToldBeforeThatToWhichItBelongs(t *testing.T) {
 	inWorld(t, func(w *world) {
 		m := &reverse{cursor: changes.Beginning}
@@ -299,7 +299,7 @@ func TestAReaderOfWhatIsPublicLearnsNeitherOfRequestsNorWhatHiddenPostIsAnswered
 	})
 }
 
-// TestALargePartIsToldPageByPage, and goes on from any of them.
+// The reader can resume from any page.
 func TestALargePartIsToldPageByPage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ada := w.signUp("ada")
@@ -327,7 +327,7 @@ func TestALargePartIsToldPageByPage(t *testing.T) {
 	})
 }
 
-// TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts, although a later page of it has these.
+// This holds even though the posts are on a later page of the snapshot.
 func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ada := w.signUp("ada")
@@ -355,7 +355,7 @@ func TestWhoSignsUpDuringASnapshotIsToldOfBeforeTheirPosts(t *testing.T) {
 	})
 }
 
-// TestTheReadersOfAGroupShareWhatHappens, and whoever comes later goes on where they were.
+// A reader that joins later resumes at the group's position.
 func TestTheReadersOfAGroupShareWhatHappens(t *testing.T) {
 	inWorld(t, func(w *world) {
 		join := func() (*changes.Reader, *reverse) {

@@ -10,10 +10,10 @@ import (
 	"grapevine/store"
 )
 
-// Copy calls take with every object of a partition as all of them were at one moment, so that
-// everything of an account is in accord. With since, it leaves out what has not changed after that
-// time. The node keeps the moment until take has all: a slow one costs disk space. A node that does
-// not own the partition, or has not caught up, returns store.ErrUnavailable.
+// Copy calls take with every object in a consistent snapshot of a partition, so an account's
+// objects agree with each other. If since is set, it skips objects that have not changed after that
+// time. The snapshot is held until the last call of take returns, so a slow take costs disk space.
+// A node that does not own the partition, or has not caught up, returns store.ErrUnavailable.
 func (s *Service) Copy(ctx context.Context, p store.Partition, f Filter, since time.Time, take func(social.Change) error) error {
 	if _, _, serves := s.cfg.Store.Copy(p); !serves {
 		return fmt.Errorf("%w: this node does not own partition %d, or has not caught up with it", store.ErrUnavailable, p)
@@ -39,7 +39,7 @@ func (s *Service) Copy(ctx context.Context, p store.Partition, f Filter, since t
 	})
 }
 
-// openAfter reports whether a row is that of a post whose poll could get votes after a time.
+// openAfter reports whether a row is a post whose poll could still get votes after the given time.
 func openAfter(e store.Entry, since time.Time) bool {
 	if e.Key.Family != schema.FamilyPost || !schema.IsSet(e.Row, schema.FieldPoll) {
 		return false

@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// markLife is how long a row of schema.NeverPublic stays: well beyond the day for which nodes keep
-	// the deletion in their change logs.
+	// markLife is how long a schema.NeverPublic row is kept: much longer than the day for which
+	// change logs keep the deletion.
 	markLife    = 7 * 24 * time.Hour
 	sweepEvery  = 6 * time.Hour
 	marksAtOnce = 500
 )
 
-// Sweep removes old rows of schema.NeverPublic until ctx ends. Held reads the rows of an indexed family
-// on this node, and leads reports whether this node is the one to do it for a slot.
+// Sweep removes old schema.NeverPublic rows until ctx ends. held reads this node's rows of an
+// indexed family, and leads reports whether this node is the leader for a slot.
 func (s *Service) Sweep(ctx context.Context, held func(store.IndexRange) ([]store.Entry, error), leads func(store.Slot) bool) {
 	for {
 		select {

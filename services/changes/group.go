@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	// helloEvery is the interval at which the readers of a group tell others of themselves, and
-	// goneAfter how long one that tells nothing is thought to be there.
+	// helloEvery is the interval at which a group's readers announce themselves, and goneAfter is
+	// how long a silent reader still counts as a member.
 	helloEvery = 2 * time.Second
 	goneAfter  = 3 * helloEvery
-	// groupTime bounds the reading and the writing of places.
+	// groupTime is the timeout for reading and writing a group's positions.
 	groupTime = 5 * time.Second
-	// maxAcked bounds the places in one write.
+	// maxAcked is the maximum number of positions in one write.
 	maxAcked = 256
 )
 
@@ -39,18 +39,18 @@ func checkGroup(field, name string) error {
 	return nil
 }
 
-// hello tells other nodes that a reader is in a group, or that it has left.
+// hello announces to other nodes that a reader is in a group, or has left it.
 type hello struct {
 	Group  string `cbor:"1,keyasint"`
 	Reader string `cbor:"2,keyasint"`
 	Left   bool   `cbor:"3,keyasint,omitempty"`
-	New    bool   `cbor:"4,keyasint,omitempty"` // asks others to tell of themselves
+	New    bool   `cbor:"4,keyasint,omitempty"` // asks the other readers to announce themselves
 }
 
-// groups knows the readers of all groups, here and on other nodes.
+// groups tracks the readers of all groups, on all nodes.
 type groups struct {
 	mu      sync.Mutex
-	readers map[string]map[string]time.Time // by group and reader: when it was last heard of
+	readers map[string]map[string]time.Time // time of the last hello, by group and reader
 	own     map[string]string               // the groups of this node's readers
 }
 
@@ -58,7 +58,7 @@ func newGroups() *groups {
 	return &groups{readers: map[string]map[string]time.Time{}, own: map[string]string{}}
 }
 
-// hear notes what a reader says, and returns what this node's readers of the group answer.
+// receive records a hello and returns the replies of this node's readers in that group.
 func (g *groups) hear(h hello, now time.Time) (answers []hello) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -84,8 +84,8 @@ func (g *groups) hear(h hello, now time.Time) (answers []hello) {
 	return answers
 }
 
-// shares returns which partitions are a reader's: of all readers of its group, the one with the
-// highest hash has a partition. So few move when a reader comes or goes.
+// shares returns which partitions are assigned to a reader. Each goes to the group's reader with
+// the highest hash, so few partitions move when a reader joins or leaves.
 func (g *groups) shares(group, reader string, partitions int, now time.Time) []bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -104,7 +104,7 @@ func (g *groups) shares(group, reader string, partitions int, now time.Time) []b
 
 func rank(reader string, p int) uint64 { return xxh3.HashString(fmt.Sprint(reader, "/", p)) }
 
-// Hear handles what another node tells of its readers.
+// HandleAnnouncement handles another node's announcement about one of its readers.
 func (s *Service) Hear(encoded []byte) {
 	var h hello
 	if err := bounded.Unmarshal(encoded, &h); err != nil || !groupName.MatchString(h.Group) || len(h.Reader) > 64 {
@@ -115,7 +115,7 @@ func (s *Service) Hear(encoded []byte) {
 	}
 }
 
-// tell tells all nodes, this one among them, of a reader.
+// announce sends a hello to all nodes, including this one.
 func (s *Service) tell(h hello) {
 	s.groups.mu.Lock()
 	if s.groups.own[h.Reader] = h.Group; h.Left {
@@ -125,12 +125,12 @@ func (s *Service) tell(h hello) {
 	s.groups.hear(h, s.cfg.Now())
 	encoded, err := cbor.Marshal(h)
 	if err != nil {
-		panic(err) // texts
+		panic(err) // encoding strings cannot fail
 	}
 	s.cfg.Announce(encoded)
 }
 
-// placesOf returns the acknowledged places of a group, none for partitions without one.
+// ackedPosition returns a group's acknowledged position. Partitions without one are marked as none.
 func (s *Service) placesOf(ctx context.Context, group string, n int) (position, error) {
 	ctx = store.WithRequest(ctx, &store.Request{Consistency: store.Quorum})
 	rows, err := s.cfg.Rows.Scan(ctx, schema.ChangePlaces(group))
@@ -150,8 +150,8 @@ func (s *Service) placesOf(ctx context.Context, group string, n int) (position, 
 	return places, nil
 }
 
-// placeIn returns the place in a row. If two nodes that could not reach each other wrote one, the
-// later counts, and some changes come again.
+// decodeAcked returns the mark stored in a row. If both sides of a network split wrote one, the
+// later wins, and some changes are delivered again.
 func placeIn(row crdt.Row) mark {
 	last, _ := row.Last()
 	if ps, err := parsePosition(last.Value); err == nil && len(ps) == 1 {
@@ -160,8 +160,8 @@ func placeIn(row crdt.Row) mark {
 	return mark{none: true}
 }
 
-// Acknowledge notes that a group has all changes up to a cursor that one of its readers got. It
-// never goes back, but with Beginning, from where the group then begins anew.
+// Acknowledge records that a group has processed all changes up to a cursor that one of its readers
+// received. The position never moves back, except with Beginning, which restarts the group.
 func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	if err := checkGroup("name", group); err != nil {
 		return err
@@ -197,7 +197,7 @@ func (s *Service) Acknowledge(ctx context.Context, group, cursor string) error {
 	return nil
 }
 
-// isPast reports whether a place is at or behind another one.
+// isPast reports whether m is at or after o.
 func (m mark) isPast(o mark) bool {
 	if m.none || m.copying() || o.copying() || m.past != nil || o.past != nil {
 		return false
@@ -205,16 +205,16 @@ func (m mark) isPast(o mark) bool {
 	return m.told.Covers(o.told)
 }
 
-// membership is the place of a reader in its group.
+// membership is a reader's state in its group.
 type membership struct {
 	group  string
 	name   string
-	from   position  // where to begin without an acknowledged place
-	greets time.Time // when it last told others of itself
-	looked time.Time // when it last found out which partitions are its own
+	from   position  // where to start if there is no acknowledged position
+	greets time.Time // when it last announced itself
+	looked time.Time // when it last computed its partitions
 }
 
-// greet tells others of the reader, if it is time.
+// sendHello announces the reader, if a hello is due.
 func (r *Reader) greet() {
 	m, now := r.group, r.s.cfg.Now()
 	if now.Sub(m.greets) < helloEvery {
@@ -222,13 +222,13 @@ func (r *Reader) greet() {
 	}
 	r.s.tell(hello{Group: m.group, Reader: m.name, New: m.greets.IsZero()})
 	if m.greets.IsZero() {
-		m.looked = now // first hear of the others
+		m.looked = now // wait for the others' replies first
 	}
 	m.greets = now
 }
 
-// share finds out which partitions are the reader's, and returns a batch that gives it the new
-// ones, and takes away those that others have now. It is nil if nothing has changed.
+// rebalance computes the reader's partitions. It returns a batch that adds the newly assigned ones
+// and removes those now assigned to other readers, or nil if nothing has changed.
 func (r *Reader) share(ctx context.Context) *batch {
 	m, now := r.group, r.s.cfg.Now()
 	if r.greet(); now.Sub(m.looked) < beat/2 {
@@ -254,7 +254,7 @@ func (r *Reader) share(ctx context.Context) *batch {
 	for i, is := range mine {
 		a := &r.asked[i]
 		if a.off != is {
-			continue // as before
+			continue // unchanged
 		}
 		given := places[i]
 		switch {

@@ -16,52 +16,53 @@ const (
 	askTime  = 10 * time.Second // additional time for a host to answer
 	// gather is how long a host waits for more changes after the first.
 	gather = 5 * time.Millisecond
-	// lackTime is how long it waits for writes that a reader knows and it does not.
+	// lackTime is how long a host waits for writes that the reader has and the host lacks.
 	lackTime = 250 * time.Millisecond
-	// maxAnswer is about how many bytes of changes an answer has. The largest object fits into
-	// a message beside them.
+	// maxAnswer is the approximate size limit in bytes for the changes in an answer. It leaves room
+	// in a message for the largest object.
 	maxAnswer = 512 << 10
-	// maxScanned bounds the changes that are read for one answer, and maxCollected those among
-	// them that are told.
+	// maxScanned is the maximum number of changes read for one answer, and maxCollected the maximum
+	// number of them that are delivered.
 	maxScanned   = 20000
 	maxCollected = 4000
-	// catchTime is how long it waits for writes that other owners have, so that it tells of all
-	// in their order.
+	// catchTime is how long a host waits to fetch writes from other owners, so that it can deliver
+	// all of them in order.
 	catchTime = 500 * time.Millisecond
 )
 
-// request asks an owner of partitions for what a reader has not been told of them.
+// request asks an owner for the changes in some partitions that a reader has not received yet.
 type request struct {
 	Partitions []store.Partition `cbor:"1,keyasint"`
-	Marks      []byte            `cbor:"2,keyasint"` // a position: what was told of each
+	Marks      []byte            `cbor:"2,keyasint"` // an encoded position: one mark per partition
 	Filter     Filter            `cbor:"3,keyasint"`
 	Place      place             `cbor:"4,keyasint,omitempty"`
-	Patient    bool              `cbor:"5,keyasint,omitempty"` // wait until there is something
+	Patient    bool              `cbor:"5,keyasint,omitempty"` // wait until there are changes
 }
 
-// place is where in its change log a host goes on. Everything before it was told. Of says for
-// which log and copies that holds; for others the host finds the place by the marks.
+// logPosition is the host's position in its change log; earlier changes were delivered. Of
+// identifies the log and the copies for which it is valid. For others, the host derives the
+// position from the marks.
 type place struct {
 	Of    uint64 `cbor:"1,keyasint,omitempty"`
 	After uint64 `cbor:"2,keyasint,omitempty"`
 }
 
-// answer has the next changes of partitions, in the order in which they are to be told, and the
-// marks that are valid once all of them were.
+// answer holds the next changes of some partitions, in delivery order, and the marks that apply
+// once all of them are delivered.
 type answer struct {
 	Changes    []told            `cbor:"1,keyasint,omitempty"`
 	Partitions []store.Partition `cbor:"2,keyasint,omitempty"`
 	Marks      []byte            `cbor:"3,keyasint,omitempty"`
 	Place      place             `cbor:"4,keyasint,omitempty"`
-	// Away has the partitions that this node does not serve, and Lacking those of which the
-	// reader knows more than it.
+	// Unserved lists the partitions that this node does not serve, and Lacking those for which the
+	// reader has writes that this node lacks.
 	Away    []store.Partition `cbor:"5,keyasint,omitempty"`
 	Lacking []store.Partition `cbor:"6,keyasint,omitempty"`
-	// Behind is how many changes, and parts of snapshots, are to come.
+	// Remaining is the number of changes and snapshot pages still to be sent.
 	Behind int `cbor:"7,keyasint,omitempty"`
 }
 
-// told is a change in an answer.
+// wireChange is a change in an answer.
 type told struct {
 	Op     social.ChangeOp `cbor:"1,keyasint"`
 	Type   string          `cbor:"2,keyasint,omitempty"`
@@ -90,7 +91,7 @@ func (s *Service) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
 	return cbor.Marshal(a)
 }
 
-// answer tells what is new in partitions. If that is nothing, it waits.
+// answer returns the new changes in the requested partitions. If there are none, it waits.
 func (s *Service) answer(ctx context.Context, r request) (answer, error) {
 	marks, err := parsePosition(r.Marks)
 	if err != nil || len(marks) != len(r.Partitions) {
@@ -129,7 +130,7 @@ func (s *Service) answer(ctx context.Context, r request) (answer, error) {
 	}
 }
 
-// catchUp fetches what other owners of partitions have seen before this node.
+// catchUp fetches the writes that other owners of the partitions have and this node lacks.
 func (s *Service) catchUp(ctx context.Context, ps []store.Partition) {
 	ctx, cancel := context.WithTimeout(ctx, catchTime)
 	defer cancel()

@@ -14,25 +14,25 @@ import (
 	"unicode/utf8"
 )
 
-// Keys makes and checks the keys with which applications read the change feed. A key says itself
-// what it opens, so that it can be made without a node. Applications knows which are revoked.
+// Keys creates and verifies the keys with which applications read the change feed. A key contains
+// its own permissions, so it can be created offline. Applications tracks revocations.
 type Keys struct{ secret []byte }
 
-// KeyPurpose is for what the secret of Keys is derived from that of the cluster.
+// KeyPurpose is the label used to derive the secret of Keys from the cluster secret.
 const KeyPurpose = "keys of applications"
 
 // NewKeys returns the Keys of a cluster, whose nodes share the secret.
 func NewKeys(secret []byte) Keys { return Keys{secret} }
 
-// Key is what a key of an application says.
+// Key is the content of an application key.
 type Key struct {
-	Application string // for people
-	Public      bool   // it opens only what a visitor without a token may see
+	Application string // human-readable name
+	Public      bool   // grants access only to what an anonymous visitor may see
 	Until       time.Time
 	Issued      time.Time // zero in keys of earlier releases
 }
 
-// ID names a key without opening anything.
+// ID identifies a key without granting access.
 func (k Key) ID() string {
 	return shortHash(fmt.Sprintf("%q %t %d %d", k.Application, k.Public, k.Until.Unix(), k.Issued.UnixMilli()))
 }
@@ -67,7 +67,7 @@ func (ks Keys) Encode(k Key) (string, error) {
 	return keyPrefix + base64.RawURLEncoding.EncodeToString(append(b, ks.sum(b)...)), nil
 }
 
-// Open returns what a key says, and false if it is none of this cluster, or expired.
+// Open decodes a key. It returns false if the key is not from this cluster or has expired.
 func (ks Keys) Open(text string, now time.Time) (Key, bool) {
 	encoded, ok := strings.CutPrefix(text, keyPrefix)
 	b, err := base64.RawURLEncoding.Strict().DecodeString(encoded)

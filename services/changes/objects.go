@@ -12,21 +12,21 @@ import (
 	"grapevine/store"
 )
 
-// kind is how rows of a family become objects of the feed.
+// kind describes how the rows of a family are converted to feed objects.
 type kind struct {
 	of string // the type of the objects
-	// public says that a visitor without a token may know of the objects.
+	// public is set if an anonymous visitor may see the objects.
 	public bool
 	// object returns the object of an existing row, nil if it has none.
 	object func(v *view, k store.Key, row crdt.Row) (any, error)
 }
 
-// kinds declares the families of which the feed tells. Rows that follow from others are not
-// among them, but for Asked, which is half of a friendship.
+// kinds lists the families that the feed reports. Derived rows are excluded, except for Asked,
+// which is half of a friendship.
 var kinds = map[store.Family]kind{
 	schema.FamilyUser:       {social.TypeUser, true, userOf},
 	schema.FamilyFollowing:  {social.TypeFollow, true, tieOf},
-	schema.FamilyAgreed:     {social.TypeFriend, false, friendOf}, // a request would be told as the end of one
+	schema.FamilyAgreed:     {social.TypeFriend, false, friendOf}, // a request would be reported as the end of a friendship
 	schema.FamilyAsked:      {social.TypeFriend, false, friendOf},
 	schema.FamilyBlock:      {social.TypeBlock, false, tieOf},
 	schema.FamilyMute:       {social.TypeMute, false, tieOf},
@@ -86,7 +86,7 @@ func friendOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	return social.Tie{User: user, Other: other, CreatedAt: at}, nil
 }
 
-// postOf returns a post. A repost is told of as that.
+// postOf returns a post. A repost is reported as a repost.
 func postOf(v *view, k store.Key, row crdt.Row) (any, error) {
 	p, err := schema.DecodePost(k.Sort, row)
 	if err != nil || p.RepostOf != "" || !v.admits(p.Visibility) {
@@ -123,29 +123,30 @@ func listingOf(_ *view, k store.Key, row crdt.Row) (any, error) {
 	return social.Listing{List: list, Member: member, CreatedAt: since(row)}, nil
 }
 
-// since returns when a row was made.
+// since returns when a row was created.
 func since(row crdt.Row) time.Time {
 	at, _ := schema.Since(row)
 	return at
 }
 
-// Filter selects what a reader is told.
+// Filter selects the changes that a reader receives.
 type Filter struct {
 	Types  []string `cbor:"1,keyasint,omitempty"` // none means all
 	Direct bool     `cbor:"2,keyasint,omitempty"` // direct posts, too
-	Public bool     `cbor:"3,keyasint,omitempty"` // only what a visitor without a token may see
+	Public bool     `cbor:"3,keyasint,omitempty"` // only what an anonymous visitor may see
 }
 
-// view renders rows of one moment for a reader.
+// view renders rows from one consistent store view for a reader.
 type view struct {
 	look     store.Look
 	filter   Filter
 	now      func() time.Time
 	families [256]bool
-	// parents are the accounts and lists that were looked for, with whether they exist.
+	// parents caches the accounts and lists that were looked up, including missing ones.
 	parents map[store.Key]crdt.Row
-	// retracting is set while the reader is told what moderators have hidden. At other times it has
-	// been told already, or never had the object, so withheld objects are not named.
+	// retracting is set while sending deletions for objects that moderators have hidden. At other
+	// times the reader has already received the deletion or never had the object, so hidden objects
+	// are omitted.
 	retracting bool
 }
 
@@ -159,22 +160,22 @@ func newView(f Filter, now func() time.Time) *view {
 		v.families[family] = wanted && (k.public || !f.Public)
 	}
 	v.families[schema.FamilyVote] = v.families[schema.FamilyPost] // a vote changes its post
-	v.families[schema.FamilyReach] = f.Public                     // what a visitor sees changes with it
+	v.families[schema.FamilyReach] = f.Public                     // it changes what a visitor sees
 	v.families[schema.FamilyDiscounted] = f.Public || v.families[schema.FamilyVote]
 	return v
 }
 
-// at makes the view one of another moment.
+// at switches to another store view.
 func (v *view) at(l store.Look) { v.look, v.parents = l, map[store.Key]crdt.Row{} }
 
 func (v *view) wants(f store.Family) bool { return v.families[f] }
 
-// copies reports whether rows of a family are in snapshots. Each friendship is there once.
+// inSnapshot reports whether snapshots include a family's rows. Each friendship is included once.
 func (v *view) copies(f store.Family) bool {
 	return v.families[f] && f != schema.FamilyAsked && f != schema.FamilyReach && f != schema.FamilyVote && f != schema.FamilyDiscounted
 }
 
-// withholds reports whether moderators keep the objects of a type that an account has from the reader.
+// withholds reports whether moderators hide an account's objects of a type from the reader.
 func (v *view) withholds(account crdt.Row, of string) bool {
 	standing := schema.StandingOf(account)
 	return v.filter.Public && (standing.Hidden() || standing == social.Silenced && (of == social.TypePost || of == social.TypeRepost))
@@ -190,8 +191,8 @@ func (v *view) admits(post social.Visibility) bool {
 	return true
 }
 
-// parent returns the key of the account or list without which an object is nothing, and false
-// if there is none. The row of an object may arrive before that of its parent.
+// parent returns the key of the account or list that an object belongs to, and false if there is
+// none. An object's row may arrive before its parent's.
 func parent(k store.Key, object any) (store.Key, bool) {
 	switch k.Family {
 	case schema.FamilyUser:
@@ -229,8 +230,8 @@ func (v *view) parentRow(k store.Key) (crdt.Row, error) {
 	return row, nil
 }
 
-// change returns what a row is now, and the key and row of its parent, if it has one. Ok is
-// false if there is nothing to tell.
+// change returns the current state of a row, and its parent's key and row, if any. ok is false if
+// there is nothing to send.
 func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.Entry, ok bool, err error) {
 	of := kinds[k.Family]
 	c = social.Change{Op: social.OpDelete, Type: of.of, ID: idOf(k)}
@@ -244,11 +245,11 @@ func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.E
 	object, err := of.object(v, k, row)
 	switch {
 	case errors.Is(err, schema.ErrMalformed):
-		return c, above, false, nil // no reader of the API sees it either
+		return c, above, false, nil // the API does not show it either
 	case err != nil:
 		return c, above, false, fmt.Errorf("%s %s: %w", c.Type, c.ID, err)
 	case object == nil:
-		// Half a friendship is none; a post that the reader may not see never was.
+		// A one-sided friendship is sent as deleted; a post that the reader may not see is omitted.
 		return c, above, c.Type == social.TypeFriend, nil
 	}
 	if key, has := parent(k, object); has {
@@ -265,13 +266,13 @@ func (v *view) change(k store.Key, row crdt.Row) (c social.Change, above store.E
 	return c, above, err == nil, err
 }
 
-// spanOf returns the span of ids whose slots are those from first to last. An id has its slot
-// in the 16 bits after its time, which characters 11 to 14 begin.
+// spanOf returns the span of ids whose slots are first to last. An id's slot is the 16 bits after
+// its time, at the start of characters 11 to 14.
 func spanOf(first, last store.Slot) social.Span {
 	return social.Span{From: digits(uint32(first) << 4), To: digits(uint32(last)<<4 | 15)}
 }
 
-// crockford are the digits of ids.
+// crockford is the alphabet of ids.
 const crockford = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 func digits(n uint32) string {

@@ -15,41 +15,41 @@ import (
 // ErrCursor is returned for a cursor that no node issued.
 var ErrCursor = errors.New("changes: invalid change feed cursor")
 
-// mark is how much a reader has been told of a partition.
+// mark is a reader's progress in one partition.
 type mark struct {
-	// told has the writes of which the reader knows all that they changed. It is nil if the
-	// reader knows nothing of the partition.
+	// delivered holds the writes whose changes the reader has fully received. It is nil if the
+	// reader has nothing of the partition.
 	told *causal.Vector
-	// shown has the writes of which it may know something: those in told, and what objects
-	// showed that it got before their turn. Nil means that it is told.
+	// shown holds the writes that the reader may have seen in part: those in delivered, and later
+	// ones already reflected in objects that it received. Nil means the same as delivered.
 	shown *causal.Vector
-	// after, unless it is zero, is the last row that the reader got of a snapshot in progress.
-	// Told then has the writes before that snapshot.
+	// after, if not zero, is the last row delivered of a snapshot in progress. delivered then holds
+	// the writes before that snapshot.
 	after store.Key
-	// anew asks for a snapshot that replaces what the reader has.
+	// resync requests a snapshot that replaces the reader's data.
 	anew bool
-	// now asks for what is written from now on.
+	// now requests only writes from now on.
 	now bool
-	// none says that the reader does not follow the partition: another one of its group does.
+	// none means that another reader in the group follows the partition.
 	none bool
-	// past, if not nil, stands for a part of told that the cursor did not spell out.
+	// past, if not nil, stands for the part of delivered that the cursor omitted.
 	past *past
 }
 
-// past is what a vector has of some replicas, as a digest. An owner that has the same of them
-// knows the part.
+// past is a digest of a vector's entries for some replicas. An owner with the same entries can
+// restore them.
 type past struct {
 	of     []causal.Replica // ascending; the same for all marks of a position
 	digest uint64
 }
 
-// fresh reports whether the reader needs a snapshot from its beginning.
+// fresh reports whether the reader needs a snapshot from the start.
 func (m mark) fresh() bool { return m.told == nil || m.anew }
 
-// copying reports whether a snapshot is to be begun or continued.
+// copying reports whether a snapshot must be started or continued.
 func (m mark) copying() bool { return m.fresh() || m.after != store.Key{} }
 
-// seen returns the writes that a host must have to go on.
+// seen returns the writes that a host must have to continue the feed.
 func (m mark) seen() *causal.Vector {
 	switch {
 	case m.fresh():
@@ -60,17 +60,18 @@ func (m mark) seen() *causal.Vector {
 	return m.told
 }
 
-// position is how much a reader has been told, by partition.
+// position is a reader's progress, by partition.
 type position []mark
 
 const (
 	positionVersion = 1
-	// maxCursor bounds the text of a cursor. A server reads URLs and headers of 32 KiB.
+	// maxCursor is the maximum length of a cursor's text. Servers accept URLs and headers of up to
+	// 32 KiB.
 	maxCursor = 24 << 10
 )
 
-// The flags of an encoded mark. A mark that has the replicas of the one before it, in their
-// order, has numbers alone.
+// The flags of an encoded mark. A mark with the same replicas as the previous one, in the same
+// order, omits the replicas and has only numbers.
 const (
 	hasTold byte = 1 << iota
 	hasShown
@@ -82,7 +83,8 @@ const (
 	isNone
 )
 
-// append encodes a position: the replicas, and then each mark, in which replicas are numbers.
+// append encodes a position: the list of replicas, then the marks, which refer to replicas by
+// number.
 func (ps position) append(b []byte) []byte {
 	var known, gone []causal.Replica
 	for _, m := range ps {
@@ -154,8 +156,8 @@ func (ps position) append(b []byte) []byte {
 	return b
 }
 
-// appendVector encodes a vector. A replica of which all writes up to one are in it, as of nearly
-// all, takes one number.
+// appendVector encodes a vector. A replica whose writes have no gaps, which is the usual case,
+// takes one number.
 func appendVector(b []byte, v *causal.Vector, replicas, known []causal.Replica, implied bool) []byte {
 	if !implied {
 		b = binary.AppendUvarint(b, uint64(len(replicas)))
@@ -251,7 +253,7 @@ func (r *reader) fixed64() uint64 {
 	return 0
 }
 
-// named reads ids of replicas.
+// named reads a list of replica ids.
 func (r *reader) named() []causal.Replica {
 	all := make([]causal.Replica, r.count(8))
 	for i := range all {
@@ -270,7 +272,7 @@ func (r *reader) number() uint64 {
 	return n
 }
 
-// count reads a number of things that take at least size bytes each.
+// count reads the length of a list whose elements take at least size bytes each.
 func (r *reader) count(size int) int {
 	n := r.number()
 	if n > uint64(len(r.b)/size) {
@@ -332,7 +334,7 @@ func (r *reader) key() store.Key {
 	return k
 }
 
-// split returns what a vector has of some replicas, and the rest.
+// split splits a vector into the entries of the given replicas and the rest.
 func split(v *causal.Vector, of []causal.Replica) (part, rest *causal.Vector) {
 	part, rest = causal.NewVector(), causal.NewVector()
 	for _, r := range v.Replicas() {
@@ -349,9 +351,9 @@ func split(v *causal.Vector, of []causal.Replica) (part, rest *causal.Vector) {
 
 func digestOf(v *causal.Vector) uint64 { return xxh3.Hash(v.Append(nil)) }
 
-// brief returns the position with digests in place of what vectors have of replicas that no
-// member of the cluster is any more. There is a new one for each disk that was lost or restored,
-// and for some restarts, so they would make cursors grow for ever.
+// compact returns the position with digests in place of the entries of replicas that have left the
+// cluster. Every lost or restored disk, and some restarts, create a new replica, so cursors would
+// otherwise grow without limit.
 func (ps position) brief(lives func(causal.Replica) bool) position {
 	var gone []causal.Replica
 	for _, m := range ps {
@@ -383,8 +385,8 @@ func (ps position) brief(lives func(causal.Replica) bool) position {
 	return short
 }
 
-// complete completes a mark of a brief position by what an owner has. It returns false if the owner
-// has something else of these replicas than the reader.
+// complete restores a mark of a compact position from an owner's vector. It returns false if the
+// owner's entries for these replicas differ from the reader's.
 func (m *mark) complete(applied *causal.Vector) bool {
 	if m.past == nil {
 		return true
@@ -404,11 +406,11 @@ func (m *mark) complete(applied *causal.Vector) bool {
 	return true
 }
 
-// longCursor is the length from which a cursor is made of the brief position.
+// longCursor is the length from which a cursor uses the compact position.
 const longCursor = 5000
 
-// cursor returns the position as text for readers of a cluster. Lives reports whether a replica
-// is that of a member.
+// cursor encodes the position as text for readers of a cluster. isMember reports whether a replica
+// belongs to a current member.
 func (ps position) cursor(cluster uint32, lives func(causal.Replica) bool) string {
 	text := ps.text(cluster)
 	if len(text) > longCursor {
@@ -423,7 +425,7 @@ func (ps position) text(cluster uint32) string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// parseCursor is the inverse of text.
+// parseCursor is the inverse of position.cursor.
 func parseCursor(s string) (cluster uint32, ps position, err error) {
 	if len(s) > maxCursor {
 		return 0, nil, ErrCursor
@@ -440,5 +442,5 @@ func parseCursor(s string) (cluster uint32, ps position, err error) {
 	return binary.BigEndian.Uint32(b), ps, err
 }
 
-// clusterOf returns what a cursor has of the name of a cluster.
+// clusterOf returns the hash of a cluster's name that cursors contain.
 func clusterOf(name string) uint32 { return uint32(xxh3.HashString(name)) }

@@ -41,7 +41,7 @@ func TestACursorSaysWhatItWasMadeOf(t *testing.T) {
 	}
 }
 
-// TestACursorFitsIntoAURL: of 256 partitions, each with the writes of three members.
+// The cursor covers 256 partitions, each with writes from three members.
 func TestACursorFitsIntoAURL(t *testing.T) {
 	t.Parallel()
 	ps := make(position, 256)
@@ -57,7 +57,7 @@ func TestACursorFitsIntoAURL(t *testing.T) {
 	}
 }
 
-// TestACursorStaysShortHoweverManyDisksThereWere, and an owner that knows them completes it.
+// An owner that knows the old replicas can restore the full position.
 func TestACursorStaysShortHoweverManyDisksThereWere(t *testing.T) {
 	t.Parallel()
 	const members = 3

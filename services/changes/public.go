@@ -13,8 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// neverPublic reports whether a reader of what is public cannot have had a post or an account that
-// is deleted.
+// neverPublic reports whether a deleted post or account was never visible to public-only readers.
 func (v *view) neverPublic(k store.Key) (bool, error) {
 	if !v.filter.Public || k.Family != schema.FamilyPost && k.Family != schema.FamilyUser {
 		return false, nil
@@ -23,8 +22,8 @@ func (v *view) neverPublic(k store.Key) (bool, error) {
 	return mark.Exists(), err
 }
 
-// hides reports whether a row is that of a hidden account, or of a follow to one, and the reader may
-// know only what is public.
+// hides reports whether the reader is public-only and the row is a hidden account or a follow of
+// one.
 func (v *view) hides(k store.Key, row crdt.Row) (bool, error) {
 	if !v.filter.Public || k.Family != schema.FamilyFollowing {
 		return k.Family == schema.FamilyUser && v.withholds(row, social.TypeUser), nil
@@ -33,8 +32,8 @@ func (v *view) hides(k store.Key, row crdt.Row) (bool, error) {
 	return marker.Exists(), err
 }
 
-// conceal takes out of replies which post they answer, unless that is known to be public. It lies in
-// another partition, so the owner that told of the reply could not know.
+// conceal removes the parent's id from replies, unless the parent is known to be public. The parent
+// is in another partition, so the owner that sent the reply could not check it.
 func (s *Service) conceal(ctx context.Context, changes []told) error {
 	type reply struct {
 		social.Post
@@ -75,8 +74,8 @@ func (s *Service) conceal(ctx context.Context, changes []told) error {
 	return nil
 }
 
-// isPublic reports whether a post is there for everybody. One that is missing may be new, so a
-// majority is asked.
+// isPublic reports whether a post exists and is visible to everyone. A missing post may be new, so
+// it is read again from a quorum.
 func (s *Service) isPublic(ctx context.Context, post store.Entry) bool {
 	if !post.Row.Exists() {
 		if rows, err := s.cfg.Rows.GetMany(schema.Majority(ctx), []store.Key{post.Key}); err == nil {

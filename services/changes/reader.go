@@ -16,20 +16,19 @@ import (
 )
 
 const (
-	// beat is the interval at which a reader looks whether there are better hosts.
+	// tickInterval is the interval at which a reader checks for better hosts.
 	beat = time.Second
-	// retryTime is the pause before a partition is asked for again that could not be told of,
-	// and avoidTime that before a node that failed.
+	// retryTime is the delay before retrying a partition that could not be served, and avoidTime
+	// the delay before retrying a node that failed.
 	retryTime = 250 * time.Millisecond
 	avoidTime = time.Second
-	// patience is how long a reader waits for an owner that has what the reader knows. It then
-	// takes the partition anew, since what is missing may be lost.
+	// resyncAfter is how long a reader waits for an owner that has all writes that the reader has
+	// seen. It then requests a new snapshot, since the missing writes may be lost.
 	patience = 10 * time.Second
 )
 
-// Reader is one reader of the feed. It asks an owner for each partition, with one request for all
-// that the same node has, and hands on what the owners tell. Only Close may be called
-// concurrently with other methods.
+// Reader is one reader of the feed. It polls one owner of each partition, with one request per
+// node, and returns their changes. Only Close may be called concurrently with other methods.
 type Reader struct {
 	s       *Service
 	filter  Filter
@@ -37,15 +36,15 @@ type Reader struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	out     chan batch
-	group   *membership // nil for a reader by itself
+	group   *membership // nil if the reader is not in a group
 
 	// Owned by the caller of Next.
 	told    position
-	cursor  string // of told, "" if it is to be made
+	cursor  string // encoding of delivered, "" if not yet computed
 	behind  int
-	since   time.Time // when the reader had not everything for the first time
-	marked  time.Time // when behind was last told
-	current bool      // the caller has been told that it has everything
+	since   time.Time // when the reader fell behind
+	marked  time.Time // when behind was last reported
+	current bool      // the last report said that the reader had caught up
 
 	// Owned by run.
 	asked []asking // by partition
@@ -53,26 +52,26 @@ type Reader struct {
 	polls chan polled
 }
 
-// asking is the state of a partition that a reader asks for.
+// partitionState is the polling state of one partition.
 type asking struct {
 	mark    mark
 	off     bool // another reader of the group follows it
 	busy    bool
 	behind  bool
-	after   time.Time // when it may be asked for again
-	lacking time.Time // since when no owner has what the reader knows
-	tries   int       // which of its owners is next
+	after   time.Time // earliest time of the next request
+	lacking time.Time // since when no owner has had all writes that the reader has seen
+	tries   int       // selects the next owner to try
 }
 
-// host is a node that is asked for partitions.
+// host is a node that the reader polls.
 type host struct {
-	cancel context.CancelFunc // ends the request in progress; nil if there is none
+	cancel context.CancelFunc // cancels the request in progress; nil if there is none
 	place  place
 	behind int
 	avoid  time.Time
 }
 
-// polled is the end of a request.
+// pollResult is the outcome of a request.
 type polled struct {
 	node       string
 	partitions []store.Partition
@@ -80,12 +79,12 @@ type polled struct {
 	err        error
 }
 
-// batch is what an owner told.
+// batch holds the changes received from an owner.
 type batch struct {
 	changes    []told
 	partitions []store.Partition
 	marks      position
-	behind     int // of all partitions, after it
+	behind     int // changes remaining after this batch, in all partitions
 }
 
 func (s *Service) newReader(from position, f Filter, group string) *Reader {
@@ -127,8 +126,8 @@ func (r *Reader) Next(ctx context.Context) ([]social.Change, error) {
 	}
 }
 
-// hand turns a batch into changes. Whoever goes on from one of them gets the rest of the batch
-// again, so only the last has a new cursor.
+// deliver converts a batch to changes. Only the last change has a new cursor, so resuming from an
+// earlier one repeats the rest of the batch.
 func (r *Reader) hand(b batch) []social.Change {
 	before := r.Cursor()
 	for i, p := range b.partitions {
@@ -154,8 +153,8 @@ func (r *Reader) hand(b batch) []social.Change {
 	return changes
 }
 
-// isToldHowFar notes how far behind the reader is, and reports whether the caller is to be told:
-// when it has everything after it had not, and otherwise every second.
+// updateLag records how far behind the reader is, and reports whether to send a mark: once when the
+// reader catches up, and every second while it is behind.
 func (r *Reader) isToldHowFar(behind int) bool {
 	now := r.s.cfg.Now()
 	if r.behind == 0 && behind > 0 {
@@ -174,18 +173,18 @@ func (r *Reader) isToldHowFar(behind int) bool {
 	return true
 }
 
-// Mark returns a mark: the cursor of now, and how far behind the reader is.
+// Mark returns a mark with the current cursor and how far behind the reader is.
 func (r *Reader) Mark() social.Change {
 	r.marked = r.s.cfg.Now()
 	object, err := social.JSON(social.Mark{Behind: r.behind})
 	if err != nil {
-		panic(err) // a number
+		panic(err) // encoding a number cannot fail
 	}
 	return social.Change{Cursor: r.Cursor(), Op: social.OpMark, Object: object}
 }
 
-// Cursor returns the place behind everything that Next has returned. It is "" for the first
-// moment of a reader that began with no cursor.
+// Cursor returns the position after everything that Next has returned. It is briefly "" for a
+// reader that started without a cursor.
 func (r *Reader) Cursor() string {
 	if r.cursor == "" && !slices.ContainsFunc(r.told, func(m mark) bool { return m.now }) {
 		r.cursor = r.told.cursor(r.cluster, r.s.cfg.Nodes.Lives)
@@ -203,7 +202,7 @@ func (r *Reader) Close() {
 	r.s.closed()
 }
 
-// run asks for changes until ctx ends.
+// run polls for changes until ctx ends.
 func (r *Reader) run(ctx context.Context) {
 	var polling sync.WaitGroup
 	defer polling.Wait()
@@ -235,8 +234,8 @@ func (r *Reader) run(ctx context.Context) {
 	}
 }
 
-// give hands a batch on, unless it is nil. It returns false if ctx ends before the caller of Next
-// takes it.
+// send passes a batch to Next, unless it is nil. It returns false if ctx ends before Next receives
+// it.
 func (r *Reader) give(ctx context.Context, b *batch) bool {
 	if b == nil {
 		return true
@@ -257,8 +256,8 @@ func (r *Reader) give(ctx context.Context, b *batch) bool {
 	}
 }
 
-// ask sends a request to each node that hosts partitions which nobody is asked for. It returns
-// how long some must wait, 0 if none.
+// startPolls sends a request to each node that hosts partitions with no request in progress. It
+// returns the time until a delayed partition is due, or 0 if there is none.
 func (r *Reader) ask(ctx context.Context, polling *sync.WaitGroup) (wait time.Duration) {
 	now := r.s.cfg.Now()
 	wanted := map[string][]store.Partition{}
@@ -289,7 +288,7 @@ func (r *Reader) ask(ctx context.Context, polling *sync.WaitGroup) (wait time.Du
 	}
 	for node, partitions := range wanted {
 		h := r.hosts[node]
-		if h.cancel != nil { // one request is to have them all
+		if h.cancel != nil { // restart the request so that it covers all of them
 			h.cancel()
 			continue
 		}
@@ -323,7 +322,7 @@ func (r *Reader) poll(ctx context.Context, polling *sync.WaitGroup, node string,
 	for i, p := range partitions {
 		a := &r.asked[p]
 		a.busy, marks[i] = true, a.mark
-		q.Patient = q.Patient && !a.behind // else it is to tell at once whether there is more
+		q.Patient = q.Patient && !a.behind // otherwise the host must report at once whether there is more
 	}
 	q.Marks = marks.append(nil)
 	one, cancel := context.WithCancel(ctx)
@@ -362,7 +361,7 @@ func (s *Service) askNode(ctx context.Context, node string, q request) (a answer
 	return a, err
 }
 
-// leaveLost ends requests to nodes that no longer host what they are asked for.
+// cancelStalePolls cancels requests to nodes that are no longer hosts.
 func (r *Reader) leaveLost() {
 	good := map[string]bool{}
 	for i := range r.asked {
@@ -377,7 +376,7 @@ func (r *Reader) leaveLost() {
 	}
 }
 
-// take notes what a node told, and returns it unless it is nothing.
+// handleResult records a node's answer and returns it as a batch, or nil if there is none.
 func (r *Reader) take(p polled) (*batch, error) {
 	h, now := r.hosts[p.node], r.s.cfg.Now()
 	h.cancel()
@@ -386,7 +385,7 @@ func (r *Reader) take(p polled) (*batch, error) {
 		r.asked[id].busy = false
 	}
 	if errors.Is(p.err, context.Canceled) {
-		return nil, nil // to ask for more
+		return nil, nil // cancelled in order to add partitions
 	}
 	marks, err := p.answer.marks()
 	if err = errors.Join(p.err, err); err != nil {
@@ -425,7 +424,8 @@ func (r *Reader) take(p polled) (*batch, error) {
 	return b, nil
 }
 
-// left returns about how many changes are to come, 0 only if the reader has everything.
+// remaining estimates the number of changes still to come. It returns 0 only if the reader has
+// caught up.
 func (r *Reader) left() (n int) {
 	if !slices.ContainsFunc(r.asked, func(a asking) bool { return a.behind && !a.off }) {
 		return 0

@@ -18,48 +18,48 @@ import (
 	"grapevine/store"
 )
 
-// scan composes the answer to a request: what the change log has beyond the reader's marks,
-// and pages of snapshots. Each row is told as it is at the moment of the answer.
+// scan builds the answer to a request: the changes in the log after the reader's marks, and
+// snapshot pages. Each row is sent in its current state.
 type scan struct {
 	s          *Service
 	partitions []store.Partition
 	marks      position
-	moved      []bool // of each mark: it differs from that of the request
+	moved      []bool // per mark: whether it differs from the request's
 	place      place
 	view       *view
 
 	out  answer
 	size int
-	last uint64 // the newest change when the answer was begun
-	// heard is the newest change of which all that came before it has reached this node, and 0
-	// while so many are to come that this is not looked after.
+	last uint64 // the newest change when the scan started
+	// synced is the newest change whose predecessors have all reached this node. It is 0 while the
+	// backlog is too large to ensure that.
 	heard uint64
-	// rest reports whether there are changes that came too late to be told of in this answer.
+	// rest reports whether some changes arrived too late for this answer.
 	rest bool
-	// parts are those partitions of the request that can be told of now.
+	// parts holds the requested partitions that can be served now.
 	parts map[store.Partition]*part
-	done  map[store.Key]bool // rows that this answer tells of
+	done  map[store.Key]bool // rows included in this answer
 }
 
-// part is a partition as an answer finds it.
+// part is the state of one partition during a scan.
 type part struct {
 	id      store.Partition
-	applied *causal.Vector // before the look
+	applied *causal.Vector // read before the store view was opened
 	number  int            // of the copy
 	mark    *mark
 	moved   *bool
-	told    bool // something of it is in the answer
-	ahead   bool // what is told of it may show later changes
+	told    bool // the answer has changes from it
+	ahead   bool // its rows in the answer may reflect later changes
 }
 
-// errMoved is returned if the node ceased to serve a partition while it was read.
+// errMoved is returned if the node stopped serving a partition during the read.
 var errMoved = errors.New("changes: this node no longer serves the partition")
 
 func newScan(s *Service, r request, marks position) *scan {
 	return &scan{s: s, partitions: r.Partitions, marks: marks, moved: make([]bool, len(marks)), place: r.Place, view: newView(r.Filter, s.cfg.Now)}
 }
 
-// next returns what can be told now.
+// next returns the changes that can be sent now.
 func (t *scan) next(ctx context.Context) (answer, error) {
 	t.begin()
 	var fresh []store.Partition
@@ -93,14 +93,13 @@ func (t *scan) next(ctx context.Context) (answer, error) {
 	return t.out, err
 }
 
-// unknown is a place that is to be found.
+// unknown marks a log position that has yet to be found.
 const unknown = 1<<64 - 1
 
-// begin finds out which partitions can be told of, and whether the place in the log is valid for
-// them.
+// begin determines which partitions can be served, and whether the log position is valid for them.
 func (t *scan) begin() {
 	t.out, t.size, t.rest, t.parts, t.done = answer{}, 0, false, map[store.Partition]*part{}, map[store.Key]bool{}
-	t.last = t.s.cfg.Store.Last() // before the copies, so that they have these changes
+	t.last = t.s.cfg.Store.Last() // read first, so that the copies include these changes
 	of := xxh3.New()
 	_, _ = of.Write(t.s.boot)
 	for i, id := range t.partitions {
@@ -127,8 +126,8 @@ func (t *scan) begin() {
 	}
 }
 
-// find returns the place in the log behind which are all changes that the reader was not told
-// of. If some are no longer there, their partition must be copied anew.
+// find returns the log position that precedes all changes that the reader has not received. If some
+// of them were dropped from the log, their partition needs a new snapshot.
 func (t *scan) find(l store.Look) (uint64, error) {
 	missing, found := map[store.Partition]*causal.Vector{}, map[store.Partition]*causal.Vector{}
 	left, at := uint64(0), t.last
@@ -160,14 +159,15 @@ func (t *scan) find(l store.Look) (uint64, error) {
 	return at, err
 }
 
-// concerns reports whether the reader is to be told of a change, which it was not before.
+// isPending reports whether a change still has to be sent to the reader.
 func (t *scan) concerns(c store.Change) bool {
 	p := t.parts[c.Partition]
 	return p != nil && !p.mark.copying() && !p.mark.told.Contains(c.Dot)
 }
 
-// fresh returns the partitions in which something has happened that the reader wants to know. If
-// that is much, it returns none, and heard is 0. Changes that are of no interest are passed.
+// fresh returns the partitions with new changes that match the reader's filter. If there are too
+// many changes, it returns none and sets synced to 0. Changes that do not match are marked as
+// delivered.
 func (t *scan) fresh(l store.Look) (fresh []store.Partition, err error) {
 	touched, scanned := map[store.Partition]bool{}, 0
 	t.heard = max(t.place.After, 1)
@@ -193,7 +193,7 @@ func (t *scan) fresh(l store.Look) (fresh []store.Partition, err error) {
 	return slices.Sorted(maps.Keys(touched)), err
 }
 
-// pass notes that the reader knows all about a change.
+// markDelivered records that the reader has fully received a change.
 func (t *scan) pass(c store.Change) {
 	if p := t.parts[c.Partition]; !c.Dot.IsZero() {
 		p.mark.told.Add(c.Dot)
@@ -201,19 +201,19 @@ func (t *scan) pass(c store.Change) {
 	}
 }
 
-// happened is a change with the time at which it was made.
+// timedChange is a change with the time at which it was made.
 type happened struct {
 	store.Change
 	at hlc.Timestamp
 }
 
-// follow tells of the changes from the place on, in the order in which they were made: a write
-// may have reached this node before an earlier one.
+// follow adds the changes after the log position in timestamp order, because a write may have
+// reached this node before an earlier one.
 func (t *scan) follow(l store.Look) error {
 	limit := maxAnswer
 	for _, p := range t.parts {
 		if p.mark.copying() {
-			limit = maxAnswer / 2 // a part of the answer is for snapshots
+			limit = maxAnswer / 2 // reserve part of the answer for snapshots
 		}
 	}
 	all, more, err := t.collect(l)
@@ -234,7 +234,7 @@ func (t *scan) follow(l store.Look) error {
 			continue
 		}
 		for _, k := range c.Keys {
-			if t.size > maxAnswer+maxAnswer/2 { // one write may have more than fits into a message, but a snapshot has pages
+			if t.size > maxAnswer+maxAnswer/2 { // one write may not fit into a message, but a snapshot is paged
 				p.mark.anew = true
 				break
 			}
@@ -250,8 +250,8 @@ func (t *scan) follow(l store.Look) error {
 	return nil
 }
 
-// horizon returns the time up to which changes can be told of: nothing that was made before it
-// is still on its way to this node, or is behind those that were collected.
+// horizon returns the time up to which changes can be sent: no earlier change is still in transit
+// to this node, or later in the log than the collected ones.
 func (t *scan) horizon(all []happened) (at hlc.Timestamp) {
 	for _, c := range all {
 		if c.Seq <= t.heard {
@@ -266,12 +266,12 @@ func (t *scan) horizon(all []happened) (at hlc.Timestamp) {
 	return at
 }
 
-// disorder is how much later than its successor a write can reach a node, as far as that is
-// corrected among many changes.
+// maxDisorder is how long after its successor a write may arrive and still be put in order when the
+// backlog is large.
 const disorder = hlc.Timestamp(1000 << 16) // a second
 
-// collect returns the next changes that concern the reader, by time, and whether there are more.
-// It moves the place behind them.
+// collect returns the next pending changes, sorted by time, and whether there are more. It advances
+// the log position past them.
 func (t *scan) collect(l store.Look) (all []happened, more bool, err error) {
 	scanned := 0
 	latest := map[store.Partition]hlc.Timestamp{}
@@ -286,7 +286,7 @@ func (t *scan) collect(l store.Look) (all []happened, more bool, err error) {
 			return true
 		}
 		at, err := t.timeOf(l, c)
-		// A removal leaves no time. It comes after what this node had before.
+		// A removal has no timestamp. Order it after the changes that this node already had.
 		if at == 0 {
 			at = latest[c.Partition]
 		}
@@ -322,7 +322,7 @@ func (t *scan) timeOf(l store.Look, c store.Change) (hlc.Timestamp, error) {
 	return 0, nil
 }
 
-// tell adds a row as it is now.
+// emit adds the current state of a row to the answer.
 func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	if !t.view.wants(k.Family) || t.done[k] {
 		return nil
@@ -331,7 +331,7 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	if k.Family == schema.FamilyVote {
 		post, _, _ := schema.Split(k)
 		if row, err := l.Get(schema.Post(post)); err != nil || !row.Exists() {
-			return err // the votes of a deleted post go after it
+			return err // the votes of a deleted post are removed after it
 		}
 		return t.tell(l, p, schema.Post(post))
 	}
@@ -347,8 +347,7 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 		delete(t.done, k) // a later change may have to retract it
 		return err
 	}
-	// What a reader gets belongs to something that it has got, in whatever order the writes
-	// have come to this node.
+	// Send the parent first, in whatever order the writes reached this node.
 	if c.Op == social.OpPut && above.Key != (store.Key{}) && p.isNew(above.Row) {
 		if err := t.tell(l, p, above.Key); err != nil {
 			return err
@@ -361,8 +360,8 @@ func (t *scan) tell(l store.Look, p *part, k store.Key) error {
 	return nil
 }
 
-// tellModerated adds what has been hidden or restored: an account with all that it has, a follow to
-// one, or its vote.
+// emitModerated adds objects that were hidden or restored: an account with all its data, a follow
+// of such an account, or its vote.
 func (t *scan) tellModerated(l store.Look, p *part, k store.Key) error {
 	t.view.retracting = true
 	defer func() { t.view.retracting = false }()
@@ -376,7 +375,7 @@ func (t *scan) tellModerated(l store.Look, p *part, k store.Key) error {
 	return nil
 }
 
-// isNew reports whether the reader may not know a row.
+// isNew reports whether the reader may not have a row yet.
 func (p *part) isNew(row crdt.Row) bool {
 	for _, b := range row.Births {
 		if p.mark.told.Contains(b.Dot) {
@@ -386,15 +385,16 @@ func (p *part) isNew(row crdt.Row) bool {
 	return true
 }
 
-// maxBelow bounds the rows of a family that came before the account or list to which they
-// belong.
+// maxChildren is the maximum number of rows per family that are sent because they arrived before
+// their account or list.
 const maxBelow = 200
 
-// maxWithBelow is the size of an answer from which such rows are left to a snapshot, which has pages.
+// maxSizeWithChildren is the answer size from which such rows are left to a snapshot, which is
+// paged.
 const maxWithBelow = 2 * maxAnswer / 3
 
-// tellBelow tells of what belongs to a new account or list and was there before it: until then
-// it was nothing to the reader.
+// emitChildren adds the rows of a new account or list that arrived before it, and so could not be
+// sent earlier.
 func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 	for _, r := range below(k) {
 		if !t.view.wants(r.Family) && r.Family != schema.FamilyAuthorPost {
@@ -423,7 +423,7 @@ func (t *scan) tellBelow(l store.Look, p *part, k store.Key) error {
 	return nil
 }
 
-// below returns the ranges of the rows that belong to an account or a list.
+// childRanges returns the ranges of the rows that belong to an account or a list.
 func below(k store.Key) (ranges []store.Range) {
 	switch k.Family {
 	case schema.FamilyUser:
@@ -484,7 +484,8 @@ func (t *scan) copyPart(l store.Look, p *part) error {
 		}
 		after = e.Key
 		c, above, ok, err := t.view.change(e.Key, e.Row)
-		// What belongs to an account that came after the first page follows with it, from the log.
+		// The rows of an account created after the first page are sent with the account, from the
+		// log.
 		late := above.Key != (store.Key{}) && p.isNew(above.Row)
 		if ok && err == nil && c.Op == social.OpPut && !late {
 			t.add(p, c)
@@ -501,7 +502,7 @@ func (t *scan) copyPart(l store.Look, p *part) error {
 	return errors.Join(err, failed)
 }
 
-// settle notes what the reader may have seen of later changes, and completes the answer.
+// finish records which later changes the reader may have seen, and completes the answer.
 func (t *scan) settle() error {
 	for _, p := range t.parts {
 		applied, number, ok := t.s.cfg.Store.Copy(p.id)

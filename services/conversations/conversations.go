@@ -1,9 +1,8 @@
-// Package conversations serves the direct posts of an account as conversations. One
-// conversation is all that the same people write to one another, whether or not they
-// answer each other's posts.
+// Package conversations serves an account's direct posts as conversations. A conversation consists
+// of all direct posts among the same set of people, whether or not they are replies to each other.
 //
-// services/fanout lists each direct post in the slots of its author and of those whom it
-// is for (schema.Direct). So the conversations of an account are read from one slot.
+// services/fanout lists each direct post in the slots of its author and its recipients
+// (schema.Direct), so an account's conversations are read from one slot.
 package conversations
 
 import (
@@ -41,14 +40,14 @@ type Service struct {
 // New returns a Service.
 func New(rows store.Rows, posts Posts, users Directory) *Service { return &Service{rows, posts, users} }
 
-// shown is a conversation as it is served.
+// conversation is a conversation as the API returns it.
 type shown = social.Conversation[*social.Post]
 
-// unmuted leaves out what accounts write that the viewer mutes, as in timelines.
+// unmuted excludes posts by accounts that the viewer mutes, as in timelines.
 var unmuted = social.PostFilter{Unmuted: true, Context: social.InThread}
 
-// List lists who's conversations, those with the newest posts first. It finds them among
-// the newest social.MaxDirect direct posts of who.
+// List lists the user's conversations, those with the newest posts first. It considers only the
+// user's newest social.MaxDirect direct posts.
 func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[shown], error) {
 	page := social.Page[shown]{Items: []shown{}}
 	if who.Anonymous() {
@@ -56,13 +55,13 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Page
 	}
 	cut, err := schema.Verify(cut)
 	if err == nil {
-		err = s.adopt(store.WithRequest(ctx, nil), who) // the session of a read names no writes
+		err = s.adopt(store.WithRequest(ctx, nil), who) // a read must not add writes to the session
 	}
 	if err != nil {
 		return page, err
 	}
-	// Which conversations came on earlier pages is told by the posts that are newer than
-	// the cursor, so each page looks through these again.
+	// The posts newer than the cursor determine which conversations were on earlier pages, so each
+	// page scans them again.
 	found := latest{Service: s, who: who, met: map[string]bool{}}
 	for after := ""; len(found.last) <= cut.Limit && found.examined < social.MaxDirect; {
 		rows, err := s.scan(ctx, who, after, true, chunk)
@@ -88,7 +87,7 @@ func (s *Service) List(ctx context.Context, who social.Identity, cut social.Page
 // chunk is how many rows are read at once.
 const chunk = 100
 
-// entry is a direct post in the list of a user.
+// entry is a direct post in a user's list.
 type entry struct {
 	id string
 	schema.Directed
@@ -120,7 +119,7 @@ type latest struct {
 	examined int
 }
 
-// look takes further posts, newest first.
+// add processes more posts, newest first.
 func (l *latest) look(ctx context.Context, rows []entry, cursor string) error {
 	l.examined += len(rows)
 	rows = slices.DeleteFunc(slices.Clone(rows), func(e entry) bool { return l.met[e.Conversation] })
@@ -150,7 +149,8 @@ func (l *latest) look(ctx context.Context, rows []entry, cursor string) error {
 	return err
 }
 
-// listed takes the last posts of conversations, and returns those that who has not hidden, with unread set.
+// listed returns the last posts of those conversations that the user has not hidden, with unread
+// set.
 func (s *Service) listed(ctx context.Context, who social.Identity, last []entry) (kept []entry, _ error) {
 	if len(last) == 0 {
 		return nil, nil
@@ -171,7 +171,7 @@ func (s *Service) listed(ctx context.Context, who social.Identity, last []entry)
 	return kept, nil
 }
 
-// show returns the conversations whose last posts are given.
+// render returns the conversations with the given last posts.
 func (s *Service) show(ctx context.Context, who social.Identity, last []entry) ([]shown, error) {
 	found := make([]shown, len(last))
 	people := make([][]string, len(last))
@@ -196,7 +196,7 @@ func (s *Service) show(ctx context.Context, who social.Identity, last []entry) (
 	return found, nil
 }
 
-// others returns the people without one, or this one if there is nobody else.
+// others returns people without user, or only user if there is nobody else.
 func others(user string, people []string) []string {
 	if rest := slices.DeleteFunc(people, func(id string) bool { return id == user }); len(rest) > 0 {
 		return rest
@@ -204,7 +204,7 @@ func others(user string, people []string) []string {
 	return []string{user}
 }
 
-// Posts lists the posts of one of who's conversations, newest first, as the JSON of
+// Posts lists the posts of one of the user's conversations, newest first, as the JSON of
 // social.Post.
 func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	if _, err := s.newest(ctx, who, id); err != nil {
@@ -221,7 +221,7 @@ func (s *Service) Posts(ctx context.Context, who social.Identity, id string, cut
 	}.Page(ctx, cut)
 }
 
-// within returns up to limit posts of a conversation that come after one.
+// within returns up to limit posts of a conversation, starting after the given post.
 func (s *Service) within(ctx context.Context, who social.Identity, id, after string, older bool, limit int) ([]string, error) {
 	var ids []string
 	for examined := 0; examined < social.MaxDirect; examined += chunk {
@@ -242,8 +242,8 @@ func (s *Service) within(ctx context.Context, who social.Identity, id, after str
 	return ids, nil
 }
 
-// Read marks one of who's conversations as read up to a post, on all devices; "" stands
-// for the newest. What was marked before stays read.
+// Read marks one of the user's conversations as read up to a post, on all devices; "" means the
+// newest post. Posts that were marked as read before stay read.
 func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string) error {
 	newest, err := s.newest(ctx, who, id)
 	if err != nil {
@@ -263,8 +263,8 @@ func (s *Service) Read(ctx context.Context, who social.Identity, id, upTo string
 	return s.mark(ctx, store.Mutation{Key: key, Op: store.Put, Value: []byte(max(upTo, schema.ReadTo(row)))})
 }
 
-// newest returns the newest post of a conversation that who may see, or NotFound if there
-// is none. Absence is confirmed by a majority.
+// newest returns the newest post of a conversation that the user may see, or NotFound if there is
+// none. Absence is confirmed by a quorum.
 func (s *Service) newest(ctx context.Context, who social.Identity, id string) (string, error) {
 	if who.Anonymous() {
 		return "", anonymous()

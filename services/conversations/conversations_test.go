@@ -64,7 +64,7 @@ func (w *world) put(m store.Mutation) {
 	sure(w.rows.Write(w.ctx, store.Write{Mutations: []store.Mutation{m}}))
 }
 
-// say writes a direct post, and returns its id and that of its conversation.
+// sendDirect writes a direct post, and returns its id and its conversation's id.
 func (w *world) say(who social.Identity, text string, to ...string) (post, conversation string) {
 	time.Sleep(time.Second)
 	p := sure(w.posts.Create(w.ctx, who, social.NewPost{Text: text, Visibility: social.Direct, To: to}))
@@ -74,8 +74,8 @@ func (w *world) say(who social.Identity, text string, to ...string) (post, conve
 	return p.ID, schema.ConversationID(p.Author, p.Mentions)
 }
 
-// has checks who's conversations, each as "people: last text" and with * if it is unread. It reads
-// them one by one.
+// wantList checks the user's conversations, each as "people: last text", with * if it is unread. It
+// reads them one by one.
 func (w *world) has(who social.Identity, want ...string) {
 	w.t.Helper()
 	var got []string

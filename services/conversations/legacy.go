@@ -14,12 +14,12 @@ import (
 // This file reads direct posts that were stored under rules version 1, which wrote no rows for
 // conversations.
 
-// maxEarlier bounds the posts, and the mentions, that are looked through for direct posts.
+// maxEarlier is the maximum number of posts, and of mentions, that are scanned for direct posts.
 const maxEarlier = 1000
 
-// adopt lists the direct posts of who that nodes with rules of version 1 have delivered,
-// since these list none. It does so once for each account, and leaves a mark. If it cannot
-// write now, a later request does it.
+// backfill lists the user's direct posts that were delivered by nodes with rules version 1, which
+// did not list them. It runs once per account and stores a marker. If it cannot write now, a later
+// request retries.
 func (s *Service) adopt(ctx context.Context, who social.Identity) error {
 	mark := schema.DirectAdopted(who.User)
 	if _, err := s.rows.Get(ctx, mark); !errors.Is(err, store.ErrNotFound) {
@@ -42,7 +42,7 @@ func (s *Service) adopt(ctx context.Context, who social.Identity) error {
 	return nil
 }
 
-// sent returns the mutations that list the direct posts by who.
+// sent returns the mutations that list the direct posts that the user sent.
 func (s *Service) sent(ctx context.Context, who social.Identity) (ms []store.Mutation, err error) {
 	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyAuthorPost, who.User, "", true, maxEarlier))
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Service) sent(ctx context.Context, who social.Identity) (ms []store.Mut
 	return ms, nil
 }
 
-// received returns the mutations that list the direct posts that mention who.
+// received returns the mutations that list the direct posts that mention the user.
 func (s *Service) received(ctx context.Context, who social.Identity) (ms []store.Mutation, err error) {
 	rows, err := s.rows.Scan(ctx, schema.Of(schema.FamilyMentioned, who.User, "", true, maxEarlier))
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"grapevine/store"
 )
 
-// countedPosts is how many of an account's newest direct posts Unread looks through.
+// countedPosts is the number of an account's newest direct posts that Unread scans.
 const countedPosts = 5 * chunk
 
-// Unread counts who's unread conversations, up to social.MaxUnread. It loads no posts while all
+// Unread counts the user's unread conversations, up to social.MaxUnread. It loads no posts if all
 // conversations are read.
 func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) {
 	if who.Anonymous() {
@@ -39,7 +39,7 @@ func (s *Service) Unread(ctx context.Context, who social.Identity) (int, error) 
 	return min(len(found.last), social.MaxUnread), err
 }
 
-// Get returns one of who's conversations, or NotFound if there is none or it is hidden.
+// Get returns one of the user's conversations, or NotFound if it does not exist or is hidden.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Conversation[*social.Post], error) {
 	newest, err := s.newest(ctx, who, id)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	return s.EndingWith(ctx, who, posts[0])
 }
 
-// EndingWith is Get for the conversation whose last post is p, a direct post that who may see.
+// EndingWith is Get for the conversation whose last post is p, a direct post that the user may see.
 func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social.Post) (social.Conversation[*social.Post], error) {
 	id := schema.ConversationID(p.Author, p.Mentions)
 	last, err := s.listed(ctx, who, []entry{{id: p.ID, Directed: schema.Directed{Conversation: id, By: p.Author}, post: p}})
@@ -72,7 +72,7 @@ func (s *Service) EndingWith(ctx context.Context, who social.Identity, p *social
 	return found[0], nil
 }
 
-// MarkUnread makes one of who's conversations unread again, unless its last post is who's own.
+// MarkUnread marks one of the user's conversations as unread, unless the user wrote its last post.
 func (s *Service) MarkUnread(ctx context.Context, who social.Identity, id string) error {
 	if _, err := s.newest(ctx, who, id); err != nil {
 		return err
@@ -80,7 +80,7 @@ func (s *Service) MarkUnread(ctx context.Context, who social.Identity, id string
 	return s.mark(ctx, store.Mutation{Key: schema.ConversationRead(who.User, id), Op: store.Remove})
 }
 
-// Hide removes a conversation from who's list until it has another post. Its posts stay.
+// Hide removes a conversation from the user's list until it gets a new post. Its posts are kept.
 func (s *Service) Hide(ctx context.Context, who social.Identity, id string) error {
 	newest, err := s.newest(ctx, who, id)
 	if err != nil {

@@ -11,15 +11,15 @@ import (
 	"grapevine/store"
 )
 
-// departures looks up whether accounts on other nodes are deleted, which the derivation of every
-// like and follow needs to know. The lanes share lookups, each of which asks a peer once.
+// deletionLookups checks whether accounts on other nodes are deleted, which the derivation of every
+// like and follow needs to know. Lanes share lookups, and each lookup sends one request per peer.
 type departures struct {
 	rows    store.Rows
 	current func(context.Context, store.Slot) bool
 	pace    *rate.Limiter
 
 	mu   sync.Mutex
-	next *lookup // has not begun; nil if nobody waits
+	next *lookup // not started yet; nil if no caller is waiting
 }
 
 type lookup struct {
@@ -33,8 +33,9 @@ func newDepartures(cfg Config) *departures {
 	return &departures{rows: cfg.Rows, current: cfg.Current, pace: newGatherPace(cfg)}
 }
 
-// ofActors returns whether the actors of the reverse index rows among keys are deleted. It leaves out
-// the accounts that this node stores, and all if the lookup fails: the derivation reads those itself.
+// ofActors returns whether the actors of the reverse index rows among keys are deleted. It omits
+// accounts stored on this node, and all accounts if the lookup fails; the derivation then reads
+// them itself.
 func (ds *departures) ofActors(ctx context.Context, keys []store.Key, urgent bool) map[string]bool {
 	var actors []string
 	var wanted []store.Key
@@ -64,7 +65,7 @@ func (ds *departures) ofActors(ctx context.Context, keys []store.Key, urgent boo
 	return departed
 }
 
-// shared reads rows with the next lookup. The first caller to join it makes it.
+// shared reads rows as part of the next lookup. The first caller to join a lookup runs it.
 func (ds *departures) shared(ctx context.Context, keys []store.Key) ([]crdt.Row, error) {
 	ds.mu.Lock()
 	if ds.next == nil {

@@ -21,16 +21,16 @@ type item struct {
 	replayed  bool
 	takenOver bool
 	tried     bool
-	// everywhere means that every owner acts on the change, not only the leader: see
-	// meets.
+	// everywhere means that every owner processes the change, not only the leader: see
+	// needsEveryOwner.
 	everywhere bool
-	// graves are the author post rows of the posts that the change deleted. Once all else of
-	// them is removed, the item is due again when these may go. So it is while it has doubts:
-	// keys whose derivation ended in errDoubt.
+	// tombstones are the author post rows of the posts that the change deleted. Once the posts'
+	// other rows are removed, the item is rescheduled for when the tombstones may be removed too.
+	// It is also rescheduled while it has postponed keys, whose derivation returned errPostponed.
 	graves, doubts []store.Key
 	due            time.Time
 	done           bool
-	twin           *item // an earlier entry of the log for the same write
+	twin           *item // an earlier log entry for the same write
 }
 
 // backlog holds the items in log order. The durable cursor stays before the first of
@@ -39,11 +39,11 @@ type backlog struct {
 	items    []*item // ascending by seq; some after the first may be done
 	undone   int
 	bySeen   map[store.Seen]*item
-	told     recent // writes announced by another node before they were applied here, or while this one led
-	settled  recent // writes announced otherwise, but before they were read from the log
+	told     recent // writes that another node announced before they were applied here, or while this node was leader
+	settled  recent // other writes that were announced before they were read from the log
 	read     uint64 // the last change read
 	begun    bool   // begin was called, and read is valid
-	replayed bool   // the log as it was at the start has been read
+	replayed bool   // all changes that were in the log at startup have been read
 }
 
 func newBacklog() *backlog {
@@ -62,10 +62,10 @@ func (b *backlog) cursor() uint64 {
 	return b.read
 }
 
-// add returns a new item for a change that was read, or nil if there is nothing to do:
-// the change has no consequences, another node has announced them, or it has no dot. Rows
-// without a dot came with a snapshot; the nodes that logged the original writes process
-// those. A change for which meets holds always becomes an item.
+// add returns a new item for a change that was read, or nil if there is nothing to do: the change
+// has no consequences, another node has announced them, or it has no dot. Rows without a dot came
+// with a snapshot; the nodes that logged the original writes process those. A change for which
+// needsEveryOwner is true always becomes an item.
 func (b *backlog) add(c store.Change, now time.Time) *item {
 	b.read = c.Seq
 	keys := consequential(c.Keys)
@@ -83,10 +83,9 @@ func (b *backlog) add(c store.Change, now time.Time) *item {
 	return it
 }
 
-// meets reports whether a row's consequences depend on other rows that not every owner
-// may have received yet: competing claims to a name, a block and the relations it
-// forbids, the mark of a high-follower author and the followers, the deletion of an account and
-// its late writes.
+// needsEveryOwner reports whether a row's consequences depend on other rows that some owners may
+// not have received yet: competing claims to a name, a block and the relations it forbids, a
+// high-follower mark and the author's followers, an account's deletion and its late writes.
 func meets(k store.Key) bool { return schema.KindOf(k.Family).ForEveryOwner() }
 
 // finish removes an item.
@@ -99,7 +98,7 @@ func (b *backlog) finish(it *item) {
 	for len(b.items) > 0 && b.items[0].done {
 		b.items[0], b.items = nil, b.items[1:]
 	}
-	if len(b.items) > 2*b.undone+readChunk { // behind one that takes long
+	if len(b.items) > 2*b.undone+readChunk { // finished items have piled up behind a slow one
 		b.items = slices.DeleteFunc(b.items, func(it *item) bool { return it.done })
 	}
 	if b.bySeen[it.seen] == it {
@@ -107,10 +106,10 @@ func (b *backlog) finish(it *item) {
 	}
 }
 
-// hear processes another node's announcement that the consequences of a write are
-// written. It finishes the write's items and returns the newest of them. If there are
-// none, it returns nil and remembers the write until it is read. applied reports whether
-// the write is already in the log here.
+// handleAnnouncement processes another node's announcement that the consequences of a write are
+// written. It finishes the write's items and returns the newest of them. If there are none, it
+// returns nil and remembers the write until it is read. applied reports whether the write is
+// already in this node's log.
 func (b *backlog) hear(seen store.Seen, applied func(store.Seen) bool, now time.Time) (last *item) {
 	last = b.bySeen[seen]
 	switch {
@@ -133,7 +132,7 @@ func (b *backlog) caughtUp() {
 	b.settled.age()
 }
 
-// consequential returns the keys that have consequences. They must not be modified.
+// consequential returns the keys that have consequences. The caller must not modify the result.
 func consequential(keys []store.Key) (found []store.Key) {
 	for i, k := range keys {
 		switch {
@@ -150,8 +149,8 @@ func consequential(keys []store.Key) (found []store.Key) {
 // Limits on the remembered announcements, in writes.
 const (
 	maxTold = 32_768
-	// maxSettled allows for a node that has fallen behind with its log: each of two other
-	// owners may announce a whole backlog (Config.MaxPending) that is unread here.
+	// maxSettled allows for a node that is behind in reading its log: each of two other owners may
+	// announce a whole backlog (Config.MaxPending) that is still unread here.
 	maxSettled = 200_000
 )
 
@@ -159,7 +158,7 @@ const (
 // older is dropped, so at least the newest size/2 writes are remembered.
 type recent struct {
 	young, old map[store.Seen]time.Time // when each was added
-	size       int                      // of both together, at most
+	size       int                      // maximum size of both generations together
 }
 
 func newRecent(size int) recent { return recent{size: size} }
@@ -182,5 +181,5 @@ func (r *recent) add(s store.Seen, now time.Time) {
 	r.young[s] = now
 }
 
-// age drops the older generation and begins a new one.
+// rotate drops the older generation and starts a new one.
 func (r *recent) age() { r.old, r.young = r.young, nil }

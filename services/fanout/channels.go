@@ -22,15 +22,14 @@ func (d *derivation) published(ctx context.Context, k store.Key, row crdt.Row) e
 	}
 	there, err := d.get(schema.ChannelMessage(m.Channel, id))
 	if err != nil || there.Exists() {
-		return err // it came with a restored backup, and webhooks know it
+		return err // restored from a backup, and already sent to webhooks
 	}
 	return d.add(ctx, store.Mutation{Key: schema.ChannelMessage(m.Channel, id), Op: store.Put, Value: schema.EncodeMessage(m)})
 }
 
-// message processes a new message in a channel: it queues webhook deliveries, and at
-// times trims messages that are too many or too old. If the author's account is deleted,
-// it removes the message. A missing row on the author's side proves nothing, since it may
-// still be on its way to a majority.
+// message processes a new message in a channel: it queues webhook deliveries, and occasionally
+// trims excess and expired messages. If the author's account is deleted, it removes the message. A
+// missing row in the author's slot proves nothing, since it may not have reached a majority yet.
 func (d *derivation) message(ctx context.Context, k store.Key, row crdt.Row) error {
 	channel, id, _ := schema.Split(k)
 	if !row.Exists() {
@@ -80,7 +79,7 @@ func (d *derivation) retract(ctx context.Context, m social.ChannelMessage) error
 	return d.add(ctx, present(schema.ChannelMessage(m.Channel, m.ID), false), present(schema.Published(m.Author, m.ID), false))
 }
 
-// channel removes the members and messages of a private channel that is gone.
+// channel removes the members and messages of a deleted private channel.
 func (d *derivation) channel(ctx context.Context, k store.Key) error {
 	if gone, err := d.gone(k); err != nil || !gone {
 		return err
@@ -94,7 +93,7 @@ func (d *derivation) channel(ctx context.Context, k store.Key) error {
 	return d.endAllUnder(ctx, k)
 }
 
-// endMessage is retract for the row of a message in its channel.
+// removeMessage is like retract, but takes the message's row in its channel.
 func (d *derivation) endMessage(ctx context.Context, e store.Entry) error {
 	channel, id, _ := schema.Split(e.Key)
 	m, err := schema.DecodeMessage(channel, id, e.Row)

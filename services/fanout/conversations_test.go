@@ -17,8 +17,8 @@ func (w *world) conversations() *conversations.Service {
 	return conversations.New(w.rows, w.posts, w.users)
 }
 
-// talks returns who's conversations as "name,name: text", with * after those that are
-// unread, newest first. It reads them in pages of two.
+// conversationsOf returns a user's conversations, newest first, as "name,name: text" followed by *
+// if unread. It reads them in pages of two.
 func (w *world) talks(who social.Identity) (all []string) {
 	w.t.Helper()
 	for cut := (social.PageRequest{Limit: 2}); ; {

@@ -10,10 +10,10 @@ import (
 	"grapevine/store"
 )
 
-// account checks the name of an account, and cleans up after a deleted one. It begins
-// with the name, so that it is soon free, and ends with the credential. That records the
-// deletion, and while it exists, the claim to the name does not count as abandoned. After
-// an interruption, the clean-up continues with the rows that are left.
+// account checks an account's name for conflicts, and cleans up after a deleted account. The
+// clean-up releases the name first, so that it is free soon, and removes the credential last. The
+// credential records the deletion, and while it exists, the claim to the name does not count as
+// abandoned. An interrupted clean-up resumes with the remaining rows.
 func (d *derivation) account(ctx context.Context, user string, row crdt.Row) error {
 	if !row.Exists() {
 		return nil
@@ -25,7 +25,7 @@ func (d *derivation) account(ctx context.Context, user string, row crdt.Row) err
 	if !schema.IsGone(row) {
 		return d.checkName(ctx, user, credential.Username)
 	}
-	// This needs no majority: a claim that is not known here will count as abandoned.
+	// This needs no majority: a claim that this node lacks will count as abandoned.
 	name, err := d.rows.Get(d.reads, schema.Name(credential.Username))
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return err
@@ -39,9 +39,9 @@ func (d *derivation) account(ctx context.Context, user string, row crdt.Row) err
 	return d.add(ctx, present(schema.Departed(user), true), present(schema.Credential(user), false))
 }
 
-// depart removes all data of a deleted account that this node knows of. Notifications go
-// first, since every post is looked up among them; then posts, since the followers tell in
-// whose homes they are.
+// purgeAccount removes all data of a deleted account that this node knows of. Notifications are
+// removed first, because removing a post scans them. Posts are next, while the follower rows still
+// show which home timelines contain them.
 func (d *derivation) depart(ctx context.Context, user string) error {
 	account := schema.User(user)
 	if err := d.each(schema.FamilyNotification, account, func(e store.Entry) error { return d.end(ctx, e) }); err != nil {
@@ -59,9 +59,9 @@ func (d *derivation) depart(ctx context.Context, user string) error {
 	return d.flush(ctx)
 }
 
-// departPosts removes the posts, then the rows derived from them, and once these removals
-// are acknowledged, the rows that list them. The same posts go through all steps: one that
-// arrives in between must not lose the row that leads to it before its turn.
+// purgePosts removes an account's posts, then the rows derived from them and, once those removals
+// are acknowledged, the author post rows. Every step uses the same posts, so that a post that
+// arrives in between does not lose its author post row before it is processed.
 func (d *derivation) departPosts(ctx context.Context, user string) error {
 	steps := []func(e store.Entry) error{
 		func(e store.Entry) error {
@@ -89,7 +89,7 @@ func (d *derivation) departPosts(ctx context.Context, user string) error {
 	})
 }
 
-// emptied removes what is left under a list, webhook or file that is gone.
+// removeOrphans removes the remaining child rows of a deleted list, webhook or file.
 func (d *derivation) emptied(ctx context.Context, thing store.Key) error {
 	if gone, err := d.gone(thing); err != nil || !gone {
 		return err
@@ -97,7 +97,7 @@ func (d *derivation) emptied(ctx context.Context, thing store.Key) error {
 	return d.endAllUnder(ctx, thing)
 }
 
-// endAllUnder removes all rows that lie under an account, list, webhook or file.
+// removeChildren removes all rows under an account, list, webhook or file.
 func (d *derivation) endAllUnder(ctx context.Context, thing store.Key) error {
 	for _, family := range schema.Under(thing.Family) {
 		if err := d.each(family, thing, func(e store.Entry) error { return d.end(ctx, e) }); err != nil {
@@ -107,13 +107,13 @@ func (d *derivation) endAllUnder(ctx context.Context, thing store.Key) error {
 	return nil
 }
 
-// end removes a row with which it is over because its account, post, list, webhook or file is
-// gone. With it go the other row of its pair, and what else stands for it elsewhere.
+// removeCascading removes a row whose account, post, list, webhook or file was deleted. It also
+// removes the other row of its pair, and any related rows elsewhere.
 func (d *derivation) end(ctx context.Context, e store.Entry) error {
 	owner, other, _ := schema.Split(e.Key)
 	switch e.Key.Family {
 	case schema.FamilyAuthorPost:
-		return nil // departPosts has removed those known; a later one leads to another clean-up
+		return nil // purgePosts removed the known ones; a late one triggers another clean-up
 	case schema.FamilyFormerName:
 		return d.former(ctx, owner, other)
 	case schema.FamilyBucket:
@@ -134,7 +134,7 @@ func (d *derivation) end(ctx context.Context, e store.Entry) error {
 			return err
 		}
 		return d.retract(ctx, m)
-	case schema.FamilyRepost: // its post is gone, so the repost goes, too
+	case schema.FamilyRepost: // the post is deleted, so delete the repost too
 		reposted, err := d.held(schema.Reposted(other, owner))
 		if err != nil {
 			return err

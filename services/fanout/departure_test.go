@@ -21,7 +21,7 @@ import (
 	"grapevine/store"
 )
 
-// entries returns all rows that exist, without those whose keys are in except.
+// entries returns all existing rows, except those whose keys are in except.
 func (w *world) entries(except []store.Entry) (all []store.Entry) {
 	w.t.Helper()
 	for _, f := range everyFamily() {
@@ -37,9 +37,9 @@ func (w *world) entries(except []store.Entry) (all []store.Entry) {
 	return all
 }
 
-// live makes an account, ann's, that has a row of every kind that ends with an account.
-// Before are the rows of other accounts that were there already, bob's among them. The
-// worker's log is held, so that the rows exist which go as soon as they are acted on.
+// populate creates the account ann with a row of every kind that is deleted with an account. before
+// holds the rows of other accounts that already existed, including bob's. The worker's log is
+// paused, so that rows which are removed as soon as they are processed still exist.
 func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	w.t.Helper()
 	bob, eve, dan := w.signUp("bob"), w.signUp("eve"), w.signUp("dan")
@@ -119,7 +119,7 @@ func (w *world) live(l *log) (ann, bob social.Identity, before []store.Entry) {
 	return ann, bob, before
 }
 
-// keepJobs makes a queue of who, with a job, a token and a schedule.
+// addJobs creates a queue for a user, with a job, a token and a schedule.
 func (w *world) keepJobs(who social.Identity) {
 	w.t.Helper()
 	kept, payload := jobs.New(jobs.Config{Rows: w.rows}), json.RawMessage("1")
@@ -131,7 +131,7 @@ func (w *world) keepJobs(who social.Identity) {
 	w.must(err)
 }
 
-// picture makes a file that may be in a post of who.
+// picture creates a file that the user can attach to a post.
 func (w *world) picture(who social.Identity) string {
 	w.t.Helper()
 	f, err := files.New(files.Config{Rows: w.rows, Blocks: &servicetest.Blocks{}}).Create(w.t.Context(), who.User, strings.NewReader("a picture"), 100)
@@ -143,7 +143,7 @@ func (w *world) picture(who social.Identity) string {
 	return f.ID
 }
 
-// A node may learn that a post is gone before it has the entry of somebody's repost of it.
+// A node may learn of a post's deletion before it has the entry of someone's repost of it.
 func TestARepostThatIsNotKnownYetKeepsWhatLeadsToIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -162,7 +162,7 @@ func TestARepostThatIsNotKnownYetKeepsWhatLeadsToIt(t *testing.T) {
 // outvoted is a store in which, at first, only one owner has the rows of posts.
 type outvoted struct {
 	*servicetest.Store
-	asked atomic.Bool // everyone was, and so the rows are here
+	asked atomic.Bool // all owners were queried, so the rows are now visible
 }
 
 func (o *outvoted) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
@@ -175,7 +175,7 @@ func (o *outvoted) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return o.Store.Get(ctx, k)
 }
 
-// When a split heals, what is done with a post of the smaller side may overtake the post.
+// When a split heals, actions on a post from the minority side may arrive before the post.
 func TestWhatIsDoneWithAPostThatOnlyOneOwnerHasIsKept(t *testing.T) {
 	inBubble(t, func(w *world) {
 		ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -194,7 +194,8 @@ func TestWhatIsDoneWithAPostThatOnlyOneOwnerHasIsKept(t *testing.T) {
 	})
 }
 
-// withdrawn is a store with an owner that may be out of reach, and alone may have a post.
+// partitionedStore is a store with an owner that may be unreachable, and may have the only copy of
+// a post.
 type withdrawn struct {
 	*servicetest.Store
 	post string
@@ -211,7 +212,7 @@ func (o *withdrawn) Get(ctx context.Context, k store.Key) (crdt.Row, error) {
 	return o.Store.Get(ctx, k)
 }
 
-// A like overtakes its post, and the owner with the post is cut off again.
+// A like arrives before its post, and the owner that has the post is cut off again.
 func TestARowStaysWhileAnOwnerThatMayHaveItsPostIsAway(t *testing.T) {
 	for name, c := range map[string]struct {
 		deleted bool
@@ -258,8 +259,8 @@ func TestARowStaysWhileAnOwnerThatMayHaveItsPostIsAway(t *testing.T) {
 	}
 }
 
-// TestNothingOutlivesItsAccount holds for every kind of row that is declared to end with
-// an account. A new one fails here until live makes a row of it, and fan-out removes it.
+// TestNothingOutlivesItsAccount covers every kind of row that is declared to be deleted with an
+// account. A new kind fails here until populate creates such a row and fan-out removes it.
 func TestNothingOutlivesItsAccount(t *testing.T) {
 	inBubble(t, func(w *world) {
 		l := newLog(w)
@@ -286,7 +287,7 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 			}
 		}
 		check("after the deletion")
-		for _, e := range had { // from a node that had not heard of the deletion
+		for _, e := range had { // written by a node that had not received the deletion
 			if last, _ := e.Row.Last(); goesLate(e.Key, bob) {
 				w.rows.Concurrently(e.Key, last.Value)
 				check("after " + e.Key.String() + " came late")
@@ -295,8 +296,8 @@ func TestNothingOutlivesItsAccount(t *testing.T) {
 	})
 }
 
-// goesLate reports whether a row is removed that arrives alone after what it belongs to has
-// gone. An entry among bob's posts never arrives without the post.
+// removedIfLate reports whether a row is removed when it arrives by itself after its parent was
+// deleted. An entry in bob's list of posts never arrives without the post.
 func goesLate(k store.Key, bob social.Identity) bool {
 	kind := schema.KindOf(k.Family)
 	_, under := schema.Thing(k)
@@ -304,8 +305,8 @@ func goesLate(k store.Key, bob social.Identity) bool {
 	return belongs && kind.HasConsequences() && (k.Family != schema.FamilyAuthorPost || schema.Account(k) != bob.User)
 }
 
-// TestNothingOutlivesItsPostListOrWebhook holds for every kind of row that is declared to
-// end with one of these.
+// TestNothingOutlivesItsPostListOrWebhook covers every kind of row that is declared to be deleted
+// with one of these.
 func TestNothingOutlivesItsPostListOrWebhook(t *testing.T) {
 	for thing, remove := range map[store.Family]func(w *world, ann social.Identity, id string){
 		schema.FamilyAuthorPost: func(w *world, ann social.Identity, id string) { w.must(w.posts.Delete(w.t.Context(), ann, id)) },
@@ -359,8 +360,7 @@ func TestNothingOutlivesItsPostListOrWebhook(t *testing.T) {
 	}
 }
 
-// speaksOf reports whether a row is about something with an id. A reply still names the
-// post that it answered.
+// refersTo reports whether a row refers to an id. A reply still names the post that it replied to.
 func speaksOf(e store.Entry, id string) bool {
 	last, _ := e.Row.Last()
 	return strings.Contains(e.Key.Sort, id) || e.Key.Family == schema.FamilyNotification && bytes.Contains(last.Value, []byte(id))

@@ -14,7 +14,7 @@ import (
 
 // Limits on a derivation's memory.
 const (
-	pageRows    = 500  // rows of one scan
+	pageRows    = 500  // rows per scan
 	gatherLimit = 1000 // mutations gathered before they are sent
 )
 
@@ -26,16 +26,16 @@ type derivation struct {
 	pushLimit   int
 	reads       context.Context // the context for reads
 	again       bool            // the consequences may have been written before
-	behind      bool            // the lane has more changes than it derives at once
-	departures  map[string]bool // whether accounts are deleted, as far as that was read in advance
+	behind      bool            // the lane has more changes than fit in one batch
+	departures  map[string]bool // whether accounts are deleted, for those that were prefetched
 	gathered    []store.Mutation
 	since       map[store.Key]hlc.Timestamp // rows to write again if they are older than this
 	inboxes     map[string]bool             // users whose inboxes may be too long
 	operators   func(context.Context) []schema.Hook
 	readerships *readerships
 	graves      map[store.Key]bool // author post rows of deleted posts, to be removed later
-	doubts      map[store.Key]bool // rows that ended in errDoubt, to be derived again
-	overdue     bool               // the rows have been in doubt for doubtFor
+	doubts      map[store.Key]bool // rows that returned errPostponed, to be derived again
+	overdue     bool               // the rows have been postponed for maxPostponement
 }
 
 func (d *derivation) derive(ctx context.Context, keys []store.Key) error {
@@ -72,8 +72,8 @@ func (d *derivation) one(ctx context.Context, k store.Key) error {
 	return nil
 }
 
-// follow derives the consequences of a row: by the rule of its family or, where there is
-// none, by writing its reverse index row.
+// applyRule derives the consequences of a row, using the rule for its family. If there is no rule,
+// it writes the row's reverse index row.
 func (d *derivation) follow(ctx context.Context, k store.Key, row crdt.Row) error {
 	owner, other, _ := schema.Split(k)
 	switch k.Family {
@@ -169,7 +169,7 @@ func present(k store.Key, exists bool) store.Mutation {
 	return store.Mutation{Key: k, Op: store.Remove}
 }
 
-// each visits the rows of a family that lie under an account, post, list, webhook or file.
+// each visits the rows of a family under an account, post, list, webhook or file.
 func (d *derivation) each(f store.Family, thing store.Key, visit func(store.Entry) error) error {
 	return d.pages(f, thing, func(page []store.Entry) error {
 		for _, e := range page {
@@ -181,7 +181,7 @@ func (d *derivation) each(f store.Family, thing store.Key, visit func(store.Entr
 	})
 }
 
-// pages is each for a page of rows at a time.
+// pages is like each, but visits a page of rows at a time.
 func (d *derivation) pages(f store.Family, thing store.Key, visit func([]store.Entry) error) error {
 	for after := ""; ; {
 		entries, err := d.rows.Scan(d.reads, schema.Below(thing, f, after, pageRows))
@@ -198,7 +198,7 @@ func (d *derivation) pages(f store.Family, thing store.Key, visit func([]store.E
 	}
 }
 
-// add gathers mutations, and flushes them when there are gatherLimit.
+// add buffers mutations, and flushes them once there are gatherLimit.
 func (d *derivation) add(ctx context.Context, ms ...store.Mutation) error {
 	d.gathered = append(d.gathered, ms...)
 	if len(d.gathered) < gatherLimit {
@@ -207,10 +207,10 @@ func (d *derivation) add(ctx context.Context, ms ...store.Mutation) error {
 	return d.flush(ctx)
 }
 
-// flush writes the gathered mutations and waits for their durable copies.
+// flush writes the buffered mutations and waits until they are durable.
 func (d *derivation) flush(ctx context.Context) error {
 	ms := d.gathered
-	urgent := d.behind || len(ms) >= gatherLimit // more work waits for these
+	urgent := d.behind || len(ms) >= gatherLimit // more work is waiting
 	d.gathered = ms[:0]
 	defer clear(d.since)
 	if d.again {
@@ -222,9 +222,9 @@ func (d *derivation) flush(ctx context.Context) error {
 	return d.out.send(ctx, ms, urgent)
 }
 
-// lacking returns the mutations that would change whether a row exists or its value, and
-// those whose row is older than d.since. A reverse index row with another value belongs to an
-// earlier act, whose end may still remove it; putting it again replaces it.
+// needed returns the mutations that would change a row's existence or value, and those whose row is
+// older than d.since. A reverse index row with a different value belongs to an earlier action, and
+// undoing that action may still remove it; putting the row again replaces it.
 func (d *derivation) lacking(ms []store.Mutation) ([]store.Mutation, error) {
 	keys := make([]store.Key, len(ms))
 	for i, m := range ms {

@@ -31,8 +31,8 @@ const consumer = "fanout"
 type Config struct {
 	Log  store.ChangeLog
 	Rows store.Rows
-	// Leads reports whether this node is the partition's first healthy owner, which acts
-	// at once. It is called often and must be cheap.
+	// Leads reports whether this node is the partition's first healthy owner, which processes
+	// changes immediately. It is called often and must be cheap.
 	Leads func(store.Partition) bool
 	// Lags reports whether this node owns the partition but has not caught up with it.
 	// Other owners then answer its reads, and they may lack writes that are in this
@@ -43,13 +43,13 @@ type Config struct {
 	// owners that it could not reach. Those owners derive the consequences once they have
 	// the writes. Nil means never.
 	Hinted func(store.Partition) bool
-	// Applied reports whether a write is in Log, read by the worker or not. Only then
-	// does another node's announcement of its consequences count. It is called often and
-	// must be cheap. Nil means that no write is.
+	// Applied reports whether a write is in Log, whether or not the worker has read it. Only then
+	// does another node's announcement of its consequences count. It is called often and must be
+	// cheap. Nil means always false.
 	Applied func(store.Seen) bool
-	// Steady reports whether all members have been in reach for a while, so that no write comes from
-	// the other side of a split. An announcement then counts even if it is a little ahead of its
-	// write. Nil means never.
+	// Steady reports whether all members have been reachable for a while, so that no write can come
+	// from the other side of a split. An announcement then counts even if it arrives shortly before
+	// its write. Nil means never.
 	Steady func() bool
 	// PartitionOf returns the partition of a slot, by which mutations are grouped into
 	// writes.
@@ -57,26 +57,24 @@ type Config struct {
 	// Current reports whether this node serves a slot, so that Invalidate is called for all its
 	// changes. Nil means never; then nothing is cached.
 	Current func(context.Context, store.Slot) bool
-	// Announce tells the other owners, on a best-effort basis, for which writes the
-	// consequences are written; they pass it to Done. It must not block. Nil tells
-	// nobody.
+	// Announce notifies the other owners, on a best-effort basis, of the writes whose consequences
+	// are written; they pass these to Done. It must not block. Nil disables announcements.
 	Announce func(done []store.Seen)
 	// Gather lets a busy worker pause between reads of the log and between rounds of writes, so
 	// that it wakes less often and consequences share writes and messages.
 	Gather bool
 	// TakeOver is how long another node may leave work undone. 0 means 5 s.
 	TakeOver time.Duration
-	// MaxPending bounds the changes held in memory, and the pairs that wait for their
-	// review. 0 means 100,000.
+	// MaxPending is the maximum number of changes held in memory, and of pairs waiting for review.
+	// 0 means 100,000.
 	MaxPending int
-	// InFlight bounds the partitions worked on at once. 0 means 64.
+	// InFlight is the maximum number of partitions processed concurrently. 0 means 64.
 	InFlight int
-	// Backfill is how many of the newest posts of a followed author enter the home
-	// timeline of a new follower. 0 means 200.
+	// Backfill is how many of an author's newest posts are added to a new follower's home timeline.
+	// 0 means 200.
 	Backfill int
-	// PushLimit is the number of followers up to which posts are written to followers'
-	// homes. Posts of authors with more are merged in when a home is read. 0 means
-	// 10,000.
+	// PushLimit is the maximum number of followers for which posts are written to home timelines.
+	// Posts of authors with more followers are merged in when a timeline is read. 0 means 10,000.
 	PushLimit int
 	Logger    *slog.Logger          // nil means none
 	Metrics   prometheus.Registerer // nil means none
@@ -124,7 +122,7 @@ func (c *Config) setDefaults() {
 const (
 	readChunk = 512                    // changes read from the log at once
 	beat      = 100 * time.Millisecond // between announcements, while there is work
-	saveEvery = time.Second            // between durable cursors, while they move
+	saveEvery = time.Second            // between saves of the cursor, while it advances
 )
 
 // Worker is the fan-out of one node.
@@ -135,7 +133,7 @@ type Worker struct {
 	readerships *readerships
 	departures  *departures
 	metrics     *metrics
-	slots       chan struct{}  // one per partition worked on
+	slots       chan struct{}  // one per partition being processed
 	lanes       sync.WaitGroup // goroutines of lanes and of the review, which Run waits for
 	unsaved     bool           // the cursor could not be saved last time
 	pace        pace
@@ -144,9 +142,9 @@ type Worker struct {
 	backlog  *backlog
 	queues   map[laneID]*lane
 	waiting  map[store.Partition]*watch
-	resting  []*item      // with graves or doubts, by due time
+	resting  []*item      // items with tombstones or postponed keys, by due time
 	finished []store.Seen // to be announced
-	ripe     int          // how many of them were there at the last beat
+	ripe     int          // length of finished at the last tick
 }
 
 // New returns a worker. Run starts it.
@@ -297,8 +295,8 @@ func (w *Worker) save(ctx context.Context, saved uint64) uint64 {
 	return at
 }
 
-// announce tells the other owners which changes were done before the last call. Later ones may
-// not have reached them yet, and their announcement would not count.
+// announce notifies the other owners of the changes that were done before the previous call. Later
+// changes may not have reached them yet, so announcing those would have no effect.
 func (w *Worker) announce() {
 	w.mu.Lock()
 	done := w.finished[:w.ripe:w.ripe]

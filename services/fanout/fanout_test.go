@@ -251,9 +251,9 @@ func TestADepartureInterruptedAnywhereIsFinished(t *testing.T) {
 	})
 }
 
-// TestOfTwoPostsMadeWithOneKeyBothStay: a request delayed on a stopped node may take
-// effect before or after the reply to its repetition. Nobody can know which of the two
-// posts the client was told of.
+// TestTwoPostsWithSameKeyAreBothKept: a request delayed on a stopped node may take effect before or
+// after the response to its retry. There is no way to know which of the two posts the client
+// received.
 func TestOfTwoPostsMadeWithOneKeyBothStay(t *testing.T) {
 	inBubble(t, func(w *world) {
 		ann := w.signUp("ann")

@@ -35,7 +35,7 @@ func TestBlocksKnowWhichFilesUseThem(t *testing.T) {
 		w.write(files.Remove(first))
 		synctest.Wait()
 		uses(1)
-		late := schema.Piece(first, 5, "00") // from an upload that had not heard of the removal
+		late := schema.Piece(first, 5, "00") // written by an upload that had not seen the removal
 		w.write(store.Mutation{Key: late, Op: store.Put})
 		synctest.Wait()
 		uses(1)
@@ -49,7 +49,7 @@ func TestBlocksKnowWhichFilesUseThem(t *testing.T) {
 	})
 }
 
-// A leader with an earlier build is done with a deletion seconds before another owner takes over.
+// A leader running an earlier build finishes a deletion seconds before another owner takes over.
 func TestMediaGoWithAPostThatAnEarlierBuildDeleted(t *testing.T) {
 	inBubble(t, func(w *world) {
 		ann := w.signUp("ann")

@@ -19,8 +19,8 @@ import (
 // errTooMany stops a delivery at the push limit.
 var errTooMany = errors.New("too many followers to fan out posts")
 
-// deliver adds a post to the homes of its readers, or removes it if entry is false. Listed is its
-// author post row.
+// deliver adds a post to its readers' home timelines, or removes it if entry is false. listed is
+// its author post row.
 func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt.Row, a schema.Audience, entry bool) error {
 	if a.Visibility == social.Direct {
 		return d.address(ctx, author, id, a.Mentions, entry)
@@ -55,9 +55,9 @@ func (d *derivation) deliver(ctx context.Context, author, id string, listed crdt
 	return err
 }
 
-// address adds a direct post to the homes and conversations of the users it is for, or
-// removes it if entry is false. The author's own entries are written with the post, but a
-// build with the rules of version 1 writes none in conversations.
+// deliverDirect adds a direct post to its recipients' home timelines and conversations, or removes
+// it if entry is false. The author's own entries are written with the post, but a build with rules
+// version 1 writes no conversation entry.
 func (d *derivation) address(ctx context.Context, author, id string, readers []string, entry bool) error {
 	for _, reader := range readers {
 		if reader == author {
@@ -104,9 +104,9 @@ func (d *derivation) markHighFollower(ctx context.Context, author string) error 
 	return d.add(ctx, present(schema.HighFollower(author), true))
 }
 
-// markedHighFollower adds the merged rows that followers of a high-follower author lack, since the node
-// that set the mark may not have known all of them. If the author's account is gone, it
-// removes the mark.
+// markedHighFollower adds any missing merged rows for the followers of a high-follower author,
+// since the node that set the mark may not have known all followers. If the author's account is
+// deleted, it removes the mark.
 func (d *derivation) markedHighFollower(ctx context.Context, author string, stands bool) error {
 	if !stands {
 		return nil
@@ -165,8 +165,8 @@ func (d *derivation) merged(ctx context.Context, reader, author string, stands b
 	return d.add(ctx, present(schema.Merged(reader, author), true))
 }
 
-// unmerge removes the merged row of a reader who no longer follows the author. If the row
-// arrives later, merged removes it.
+// unmerge removes the merged row of a reader who no longer follows the author. If the row arrives
+// later, the merged method removes it.
 func (d *derivation) unmerge(ctx context.Context, reader, author string, follows bool) error {
 	if follows {
 		return nil
@@ -181,13 +181,12 @@ func (d *derivation) unmerge(ctx context.Context, reader, author string, follows
 	return d.add(ctx, present(schema.Merged(reader, author), false))
 }
 
-// fillHome adds the newest posts of an author to the home of a new follower, or removes
-// all when the follow ends. It is derived from the follower row, which lies in the same
-// slot as the posts and the mark of a high-follower author: whichever arrives last finds the
-// others.
+// fillHome adds an author's newest posts to a new follower's home timeline, or removes all of them
+// after an unfollow. It is derived from the follower row, which is in the same slot as the posts
+// and the high-follower mark, so whichever arrives last sees the others.
 //
-// If the work may be a repetition, home entries older than the follow are written again.
-// They belong to an earlier follow, whose end may still remove them.
+// If the work may be a retry, home entries older than the follow are written again. They belong to
+// an earlier follow, whose unfollow may still remove them.
 func (d *derivation) fillHome(ctx context.Context, author, follower string, follow crdt.Row) error {
 	visit := func(e store.Entry) error {
 		audience, err := schema.DecodeAudience(e.Row)

@@ -17,7 +17,7 @@ func pushTo(limit int) func(*fanout.Config) {
 	return func(c *fanout.Config) { c.PushLimit = limit }
 }
 
-// crowd signs up an author with followers.
+// authorWithFollowers signs up an author and followers.
 func (w *world) crowd(names ...string) (author social.Identity, followers []social.Identity) {
 	w.t.Helper()
 	author = w.signUp("author")
@@ -37,7 +37,7 @@ func (w *world) says(who social.Identity) string {
 	return id
 }
 
-// sees checks the first page of a home, posts given oldest first.
+// wantHomePage checks the first page of a home timeline. Posts are given oldest first.
 func (w *world) sees(who social.Identity, posts ...string) {
 	w.t.Helper()
 	slices.Reverse(posts)
@@ -147,8 +147,8 @@ func TestARowOfWhoNoLongerFollowsGoesHoweverLateItComes(t *testing.T) {
 	})
 }
 
-// TestARemovalThatWasUnderWayDoesNotEndALaterFollow: another node removes the posts of a
-// follow that has ended, after the reader followed again.
+// TestDelayedRemovalKeepsPostsOfLaterFollow: another node removes the posts of an earlier follow
+// after the reader has followed again.
 func TestARemovalThatWasUnderWayDoesNotEndALaterFollow(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, pushTo(1))

@@ -12,9 +12,9 @@ import (
 	"grapevine/store"
 )
 
-// laneID identifies a lane, whose items are processed in order: the consequences of two
-// changes of a partition must not overtake each other. The removal of an account may take
-// long and has its own lane.
+// laneID identifies a lane, whose items are processed in order: the consequences of two changes to
+// a partition must not be reordered. Deleting an account can take a long time, so it has its own
+// lane.
 type laneID struct {
 	partition store.Partition
 	departure bool
@@ -24,7 +24,7 @@ type laneID struct {
 type lane struct {
 	id     laneID
 	queue  []*item
-	behind bool // the last take left items
+	behind bool // the last call to take left items in the queue
 }
 
 // watch holds the items of a partition that another node, the leader, should process.
@@ -35,11 +35,11 @@ type watch struct {
 	frontier time.Time // when this node had read the newest item that the leader announced
 }
 
-// overdue reports whether this node should take over an item that has waited for at least
-// takeOver. It should if the leader has been silent for as long, if the leader has
-// announced a change that arrived here much later than the item, or if the item has
-// waited for long and the leader has announced no item for as long. A leader that is
-// merely behind is not helped, since that would only duplicate its work.
+// overdue reports whether this node should take over an item that has waited for at least takeOver.
+// It should if the leader has been silent for that long, if the leader has announced a change that
+// arrived here much later than the item, or if the item has waited a long time and the leader has
+// announced no item in that time. A leader that is merely behind gets no help, since that would
+// only duplicate its work.
 func (v *watch) overdue(it *item, takeOver time.Duration, now time.Time) bool {
 	long := patience * takeOver
 	switch {
@@ -51,12 +51,12 @@ func (v *watch) overdue(it *item, takeOver time.Duration, now time.Time) bool {
 	return now.Sub(it.read) >= long && now.Sub(v.advanced) >= long
 }
 
-// laneBatch bounds the rows whose consequences are derived together; a single change may
-// have more. A batch is announced as a whole, so small batches are announced sooner.
+// laneBatch is the maximum number of rows whose consequences are derived together, though a single
+// change may have more. A batch is announced as a whole, so small batches are announced sooner.
 const laneBatch = 128
 
-// patience times Config.TakeOver is the long wait of overdue: for that time, a leader
-// that makes progress elsewhere may leave an item undone.
+// longWaitFactor times Config.TakeOver is the long wait in overdue: how long a leader that is
+// making progress elsewhere may leave an item undone.
 const patience = 6
 
 // room returns the last change read, and how many more may be read.
@@ -73,8 +73,8 @@ func (w *Worker) caughtUp() {
 	w.backlog.caughtUp()
 }
 
-// accept distributes changes: to this node's lanes if it leads the partition or every
-// owner must act, else to the changes watched.
+// accept distributes changes: to this node's lanes if it leads the partition or every owner must
+// process them, and otherwise to the partition's watch.
 func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 	now := time.Now()
 	w.mu.Lock()
@@ -90,7 +90,7 @@ func (w *Worker) accept(ctx context.Context, changes []store.Change) {
 		case it.everywhere || w.cfg.Leads(c.Partition):
 			w.enqueue(ctx, it)
 		case now.Sub(w.backlog.told.when(it.seen)) < w.cfg.TakeOver/2 && w.cfg.Steady():
-			w.backlog.finish(it) // this node is only busy, and would be more so if it checked
+			w.backlog.finish(it) // this node is just busy, and checking would add to its load
 		default:
 			w.watch(c.Partition, now).add(it)
 		}
@@ -108,7 +108,8 @@ func (w *Worker) watch(p store.Partition, now time.Time) *watch {
 
 func (v *watch) add(it *item) { v.items = append(v.items, it) }
 
-// hear records that the leader has announced an item, or another write if it is nil.
+// handleAnnouncement records that the leader has announced the item or, if it is nil, another
+// write.
 func (v *watch) hear(it *item, now time.Time) {
 	v.progress = now
 	if it == nil {
@@ -120,8 +121,8 @@ func (v *watch) hear(it *item, now time.Time) {
 	}
 }
 
-// Done records that another node has written the consequences of these writes. The leader
-// checks them nevertheless: the other may not have had a change that the leader has processed.
+// Done records that another node has written the consequences of these writes. The leader still
+// checks them, because the other node may have lacked a change that the leader has processed.
 func (w *Worker) Done(done []store.Seen) {
 	now := time.Now()
 	w.mu.Lock()
@@ -160,8 +161,8 @@ func (w *Worker) takeOver(ctx context.Context, now time.Time) {
 	}
 }
 
-// resume enqueues the items that have rested. Until then the rows that record a deletion tell
-// the live streams of every owner who could see the post.
+// resume enqueues the deferred items that are due. Until then, the rows that record a deletion let
+// the live streams on every owner determine who could see the post.
 func (w *Worker) resume(ctx context.Context, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -179,7 +180,7 @@ func laneOf(it *item) laneID {
 	return laneID{it.seen.Partition, slices.ContainsFunc(it.keys, departs)}
 }
 
-// behind reports whether the last take left items in the lane of an item.
+// isBacklogged reports whether the last call to take left items in an item's lane.
 func (w *Worker) behind(it *item) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -235,8 +236,8 @@ func (w *Worker) take(l *lane) []*item {
 	return items
 }
 
-// finish records that the consequences of items are written. Those with graves or doubts come
-// back to their lanes.
+// finish records that the consequences of items are written. Items with tombstones or postponed
+// keys are enqueued again later.
 func (w *Worker) finish(items []*item) {
 	now := time.Now()
 	w.mu.Lock()
@@ -264,16 +265,16 @@ func (w *Worker) busy(saved uint64) bool {
 	return w.backlog.len() > 0 || len(w.finished) > 0 || len(w.waiting) > 0 || w.backlog.cursor() != saved
 }
 
-// Limits of the pause after a failure. Failures with pauses below warnPause are not
-// logged as warnings: each partition has some while its node starts.
+// Limits of the back-off after a failure. Failures with pauses below warnPause are not logged as
+// warnings, because every partition has some while its node starts.
 const (
 	firstPause = 50 * time.Millisecond
 	warnPause  = time.Second
 	lastPause  = 5 * time.Second
 )
 
-// settle writes the consequences of items and retries until it succeeds. It returns false
-// if ctx ends first. A change that can never succeed is logged, counted and skipped.
+// process writes the consequences of items, retrying until it succeeds. It returns false if ctx
+// ends first. A change that can never succeed is logged, counted and skipped.
 func (w *Worker) settle(ctx context.Context, items []*item) bool {
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		err := w.attempt(ctx, items)
@@ -324,7 +325,7 @@ func permanent(err error) bool {
 // errLags delays work until this node can read the rows that it depends on.
 var errLags = errors.New("this node has not caught up with the partition")
 
-// derivation returns a derivation that reads with a context.
+// derivation returns a derivation that uses the given context for reads.
 func (w *Worker) derivation(reads context.Context) *derivation {
 	return &derivation{
 		rows: w.cfg.Rows, out: w.out, backfill: w.cfg.Backfill, pushLimit: w.cfg.PushLimit, reads: reads,
@@ -387,7 +388,7 @@ func (w *Worker) attempt(ctx context.Context, items []*item) error {
 	return nil
 }
 
-// keysOf returns the keys of an item that are still to be derived, and buries its graves.
+// keysOf returns the keys of an item that still have to be derived, and removes its tombstones.
 func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.Key, error) {
 	if it.due.IsZero() {
 		d.again = d.again || it.replayed || it.takenOver || it.tried
@@ -406,7 +407,7 @@ func (w *Worker) keysOf(ctx context.Context, d *derivation, it *item) ([]store.K
 	return it.doubts, nil
 }
 
-// among returns those of keys that are in a set.
+// among returns the keys that are in set.
 func among(keys []store.Key, set map[store.Key]bool) []store.Key {
 	if len(set) == 0 {
 		return nil
@@ -414,13 +415,13 @@ func among(keys []store.Key, set map[store.Key]bool) []store.Key {
 	return slices.DeleteFunc(slices.Clone(keys), func(k store.Key) bool { return !set[k] })
 }
 
-// ancientAfter is the age from which an arriving write counts as history. It is longer
-// than network splits last.
+// historicalAfter is the age at which an arriving write counts as historical. It is longer than
+// network splits last.
 const ancientAfter = 7 * 24 * time.Hour
 
-// ancient reports whether a change that another node should have processed was already
-// old when it arrived here. Such a change came with the copy of a partition. The owners
-// at the time of the write have derived its consequences, or still will.
+// isHistorical reports whether a change that another node should have processed was already old
+// when it arrived here. Such a change came with a partition transfer. The owners at the time of the
+// write have derived its consequences, or still will.
 func (w *Worker) ancient(ctx context.Context, it *item) (bool, error) {
 	if !it.takenOver || it.replayed {
 		return false, nil

@@ -10,15 +10,15 @@ import (
 	"grapevine/store"
 )
 
-// A node that has not received a deletion, for instance during a network split, may accept
-// further writes that belong to what was deleted. These arrive after the clean-up. Rows of
-// an account lie beside its departed row, and rows under a post, list, webhook or file beside the
-// row of that, so whichever arrives second finds the other. Reverse index rows in other slots are
-// checked when they arrive.
+// A node that has not received a deletion, for instance during a network split, may accept further
+// writes to the deleted object. These arrive after the clean-up. An account's rows are in the same
+// slot as its departed row, and the rows under a post, list, webhook or file are in the same slot
+// as their parent, so whichever arrives second sees the other. Reverse index rows in other slots
+// are checked when they arrive.
 
-// late removes a row that arrived after the deletion of its account, of the account whose
-// act it records, or of the post, list, webhook or file under which it lies. It reports whether
-// it did, and returns the row.
+// removeIfLate removes a row that arrived after the deletion of its account, of the account whose
+// action it records, or of its parent post, list, webhook or file. It returns the row and whether
+// it was removed.
 func (d *derivation) late(ctx context.Context, k store.Key) (row crdt.Row, late bool, err error) {
 	row, departed, err := d.withDeparture(k)
 	if err != nil || !row.Exists() {
@@ -46,8 +46,8 @@ func (d *derivation) late(ctx context.Context, k store.Key) (row crdt.Row, late 
 	return row, false, nil
 }
 
-// withDeparture returns a row and, if it lies under an account, whether that is deleted.
-// Both lie in the account's slot, so this is one read.
+// getWithDeparted returns a row and, if it belongs to an account, whether that account is deleted.
+// Both rows are in the account's slot, so this takes one read.
 func (d *derivation) withDeparture(k store.Key) (row crdt.Row, departed bool, err error) {
 	user := schema.Account(k)
 	if user == "" {
@@ -73,15 +73,15 @@ func (d *derivation) departed(user string) (bool, error) {
 	return row.Exists(), err
 }
 
-// errDoubt postpones the consequences of one row.
+// errPostponed postpones the consequences of one row.
 var errDoubt = errors.New("the parent row may still arrive")
 
-// doubtFor is how long a row may be in doubt. Its change holds back the cursor meanwhile.
+// maxPostponement is how long a row may be postponed. Meanwhile its change holds back the cursor.
 const doubtFor = 10 * time.Minute
 
-// deleted is gone for a row under which others lie, which cannot be derived again once they are
-// removed. It returns errDoubt instead of true while an owner is out of reach, and while a
-// restore that brought the row below may still bring the thing.
+// parentDeleted is like gone, but for a parent row, whose children cannot be derived again once
+// they are removed. It returns errPostponed instead of true while an owner is unreachable, and
+// while the restore that wrote the child may still write the parent.
 func (d *derivation) deleted(thing store.Key, below crdt.Row) (bool, error) {
 	if row, err := d.get(thing); err != nil || row.Exists() {
 		return false, err
@@ -104,15 +104,15 @@ func (d *derivation) deleted(thing store.Key, below crdt.Row) (bool, error) {
 	return err == nil && !row.Exists(), err
 }
 
-// gone reports whether a row is gone: see held.
+// gone reports whether getFromAnyOwner finds no row.
 func (d *derivation) gone(k store.Key) (bool, error) {
 	row, err := d.held(k)
 	return err == nil && !row.Exists(), err
 }
 
-// held returns a row as this node has it or, if it is missing here, as other owners have it. A
-// majority must answer, and does not suffice: what the smaller side of a split has written may
-// reach it later than what was done with that.
+// getFromAnyOwner returns this node's copy of a row or, if it is missing here, that of other
+// owners. A majority must respond, but is not enough: a row written on the minority side of a split
+// may reach the majority later than the actions that refer to it.
 func (d *derivation) held(k store.Key) (crdt.Row, error) {
 	row, err := d.get(k)
 	if err != nil || row.Exists() {
@@ -127,8 +127,8 @@ func (d *derivation) held(k store.Key) (crdt.Row, error) {
 	return row, err
 }
 
-// actorOf returns the account whose act a row records beside another account, a post or a
-// channel, and "" for other rows.
+// actorOf returns the account that performed the action, for a row that records an action in the
+// slot of another account, a post or a channel. It returns "" for other rows.
 func actorOf(k store.Key, row crdt.Row) (string, error) {
 	switch kind := schema.KindOf(k.Family); {
 	case kind.IsReverse():

@@ -26,7 +26,8 @@ func (w *world) lists() *lists.Service {
 	return lists.New(lists.Config{Rows: w.rows, Users: w.users, Relations: w.graph})
 }
 
-// left checks the number of remaining lists, and of memberships and their reverse index rows.
+// wantRemaining checks the number of remaining lists, and of memberships and their reverse index
+// rows.
 func (w *world) left(lists, members int) {
 	w.t.Helper()
 	synctest.Wait()
@@ -65,8 +66,8 @@ func TestAListGoesWithItsOwnerAndAMembershipWithItsMember(t *testing.T) {
 	})
 }
 
-// TestAMembershipMadeWhileItsListOrMemberGoesDoesNotStay: it was made on the other side
-// of a network split.
+// TestMembershipAddedDuringDeletionIsRemoved: the membership was added on the other side of a
+// network split.
 func TestAMembershipMadeWhileItsListOrMemberGoesDoesNotStay(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
@@ -82,8 +83,8 @@ func TestAMembershipMadeWhileItsListOrMemberGoesDoesNotStay(t *testing.T) {
 	})
 }
 
-// TestAMembershipThatIsKnownBeforeItsListIsDeletedGoes: the node that deleted the list
-// did not know of the membership.
+// TestMembershipArrivingBeforeListDeletionIsRemoved: the node that deleted the list did not know of
+// the membership.
 func TestAMembershipThatIsKnownBeforeItsListIsDeletedGoes(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)

@@ -14,15 +14,15 @@ import (
 	"grapevine/services/social"
 )
 
-// society is a naive model of the whole network: its data, and one-line rules for what
-// each user sees.
+// socialModel is a naive model of the whole network: its data, and one-line rules for what each
+// user sees.
 type society struct {
 	people  []social.Identity
 	names   []string
 	posts   map[string]social.Post // not deleted; includes reposts
-	texts   map[string][]string    // of each, oldest first
+	texts   map[string][]string    // of each post, oldest first
 	follows map[[2]string]bool
-	likes   map[[2]string]bool // who, post
+	likes   map[[2]string]bool // user, post
 }
 
 func (n *society) sees(viewer string, p social.Post) bool {
@@ -58,7 +58,7 @@ func (n *society) home(viewer string) []string {
 	})
 }
 
-// parent returns the post that p answers, or "" if a viewer may not see it.
+// parent returns the post that p replies to, or "" if a viewer may not see it.
 func (n *society) parent(viewer string, p social.Post) string {
 	if to, stands := n.posts[p.ReplyTo]; !stands || !n.sees(viewer, to) {
 		return ""
@@ -112,9 +112,8 @@ func (n *society) remove(id string) {
 	maps.DeleteFunc(n.posts, func(_ string, p social.Post) bool { return p.RepostOf == id })
 }
 
-// TestAllThatIsShownIsWhatANaiveModelShows performs random acts and compares every list
-// and count with a model of the same acts. In every other run an author with two
-// followers is high-follower.
+// TestListsAndCountsMatchNaiveModel performs random actions and compares every list and count with
+// a model of the same actions. In every other run, an author with two followers is high-follower.
 func TestAllThatIsShownIsWhatANaiveModelShows(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(6) {
@@ -252,7 +251,7 @@ func (a *acts) create(who social.Identity) {
 	a.n.posts[p.ID], a.n.texts[p.ID] = p, []string{in.Text}
 }
 
-// pass reposts a post, or removes a repost.
+// setRepost reposts a post, or removes a repost.
 func (a *acts) pass(who social.Identity, on bool) {
 	p, ok := a.any(who.User, func(p social.Post) bool { return written(p) && p.Visibility == social.Public })
 	if !ok {

@@ -14,12 +14,12 @@ import (
 	"grapevine/store"
 )
 
-// Two sides of a network split may let two accounts claim the same name. When the claims
-// meet, the earliest holds, and every other account that has the name gets a substitute.
-// An account may get its name after its claim has met an earlier one. Therefore it is
-// also checked when its credential changes, which happens whenever it gets a name.
+// The two sides of a network split may let two accounts claim the same name. When the claims are
+// merged, the earliest wins, and every other account with that name gets a substitute. An account
+// may get its name after its claim was merged with an earlier one. So the name is also checked when
+// the account's credential changes, which happens whenever it gets a name.
 
-// substitutes bounds the names tried as a replacement for a lost one.
+// maxSubstitutes is the maximum number of replacements tried for a lost name.
 const substitutes = 16
 
 // claims resolves competing claims to a name.
@@ -81,9 +81,9 @@ func lostClaim(name crdt.Row, user string) (claim crdt.Birth, lost bool) {
 	return name.Births[i], true
 }
 
-// surely reads a row from a majority, and fails if none is reachable: nobody may lose a
-// name to a claim that has ended only because one node has not received its end. It
-// returns the zero Row if the row is absent.
+// getFromMajority reads a row from a majority, and fails if none is reachable: an account must not
+// lose its name to a released claim just because one node has not received the release. It returns
+// the zero Row if the row is absent.
 func (d *derivation) surely(k store.Key) (crdt.Row, error) {
 	row, err := d.rows.Get(schema.Majority(d.reads), k)
 	if errors.Is(err, store.ErrNotFound) {
@@ -150,8 +150,8 @@ func (d *derivation) endLostClaim(ctx context.Context, name string, claim crdt.B
 	return d.endClaims(ctx, name, []crdt.Birth{claim})
 }
 
-// errStillBorne makes fan-out retry: the write that gave the account the lost name has a
-// later timestamp than the renaming, and so overrode it.
+// errNameUnchanged makes fan-out retry: the write that gave the account the lost name has a later
+// timestamp than the rename, and so overrode it.
 var errStillBorne = errors.New("the account has its original name again")
 
 // substitute claims a replacement name for a user who lost one, and returns it.
@@ -178,7 +178,7 @@ func (d *derivation) substitute(ctx context.Context, lost, user string) (string,
 	return "", fmt.Errorf("no replacement for the name %s is available", lost)
 }
 
-// former releases a user's former name by ending the claims older than the renaming. The
+// releaseFormerName releases a user's former name by ending the claims older than the rename. The
 // user may have claimed the name again since.
 func (d *derivation) former(ctx context.Context, user, name string) error {
 	row, err := d.surely(schema.FormerName(user, name))

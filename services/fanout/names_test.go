@@ -15,8 +15,8 @@ import (
 	"grapevine/store"
 )
 
-// signUpBeyond signs up on the other side of a network split, where a name taken here is
-// free. The account has arrived here, its claim has not.
+// signUpAcrossSplit signs up on the other side of a network split, where a name that is taken here
+// is free. The account has arrived here, but its claim has not.
 func (w *world) signUpBeyond(name string) social.Identity {
 	w.t.Helper()
 	who := w.signUp("beyond")
@@ -38,7 +38,7 @@ func (w *world) write(ms ...store.Mutation) {
 	w.must(err)
 }
 
-// meet delivers the claim of an account to a name.
+// deliverClaim delivers an account's claim to a name.
 func (w *world) meet(who social.Identity, name string) {
 	w.rows.Concurrently(schema.Name(name), []byte(who.User))
 }

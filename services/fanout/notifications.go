@@ -12,9 +12,9 @@ import (
 	"grapevine/store"
 )
 
-// Notifications are derived from the reverse index rows in the recipient's slot. The id of a
-// notification follows from what happened and when, and the reverse index row holds the time of the
-// act. So deriving it again, here or on another node, creates no second one.
+// Notifications are derived from the reverse index rows in the recipient's slot. A notification's
+// id is computed from the action and its time, which the reverse index row stores. So deriving it
+// again, here or on another node, creates no duplicate.
 
 // reverse returns the mutation that makes a reverse index row match its source, with the source's time
 // as its value.
@@ -39,8 +39,8 @@ func (d *derivation) get(k store.Key) (crdt.Row, error) {
 	return row, err
 }
 
-// tell creates the notification that follows from a reverse index row in the user's slot, or removes
-// it if the reverse index row is gone.
+// syncNotification creates the notification for a reverse index row in the user's slot, or removes
+// it if that row is gone.
 func (d *derivation) tell(ctx context.Context, k store.Key) error {
 	if !notifies(k) {
 		return nil
@@ -70,7 +70,7 @@ func (d *derivation) tell(ctx context.Context, k store.Key) error {
 		return err
 	}
 	switch exists, restored := rows[0].Exists(), cause.At < rows[1].Time(); {
-	case exists && !d.again: // else its webhooks may still have to be told
+	case exists && !d.again: // on a retry, webhook deliveries may still have to be queued
 		return nil
 	case !exists && restored:
 		if before, err := d.notifiedBefore(user, told, cause.At); err != nil || before {
@@ -114,8 +114,8 @@ func (d *derivation) trimInboxes(ctx context.Context) error {
 	return d.flush(ctx)
 }
 
-// recipient returns the user to notify about a reverse index row, "" if the post beside which it
-// lies is gone.
+// recipient returns the user to notify about a reverse index row, or "" if the row's post is
+// deleted.
 func (d *derivation) recipient(k store.Key) (string, error) {
 	if user := schema.Account(k); user != "" {
 		return user, nil
@@ -134,8 +134,8 @@ func (d *derivation) authorOf(post string) (string, error) {
 	return p.Author, err
 }
 
-// told returns the notification for a reverse index row. It has no Actor if there is none to send: a
-// reply that mentions the user is notified as a reply only.
+// notificationFor returns the notification for a reverse index row. Actor is empty if there is
+// nothing to send: a reply that also mentions the user produces only a reply notification.
 func (d *derivation) told(user string, k store.Key, cause schema.Cause) (schema.Told, error) {
 	told := schema.NotificationOf(k, cause)
 	switch {
@@ -147,8 +147,8 @@ func (d *derivation) told(user string, k store.Key, cause schema.Cause) (schema.
 	return told, nil
 }
 
-// toldOfFriend returns the notification of a friend request, or of its acceptance if the
-// user had asked before.
+// friendNotification returns the notification of a friend request, or of its acceptance if the user
+// sent a request first.
 func (d *derivation) toldOfFriend(user, other string, cause schema.Cause) (schema.Told, error) {
 	agreed, err := d.get(schema.Agreed(user, other))
 	if first, ok := agreed.First(); ok && first.Time < cause.At {
@@ -157,7 +157,7 @@ func (d *derivation) toldOfFriend(user, other string, cause schema.Cause) (schem
 	return schema.Told{Kind: social.NotifyFriendRequest, Actor: other}, err
 }
 
-// untell removes the notifications of a user that match gone.
+// removeNotifications removes the notifications of a user for which gone returns true.
 func (d *derivation) untell(ctx context.Context, user string, gone func(schema.Told) bool) error {
 	return d.each(schema.FamilyNotification, schema.User(user), func(e store.Entry) error {
 		told, err := schema.DecodeTold(e.Row)
@@ -168,8 +168,8 @@ func (d *derivation) untell(ctx context.Context, user string, gone func(schema.T
 	})
 }
 
-// looks reports whether adding a notification or channel message with this id triggers a
-// check of how many there are. One in 32 does, since an id ends in one of 32 digits.
+// triggersTrim reports whether adding a notification or channel message with this id triggers a
+// check of the list's length. One id in 32 does, since an id ends in one of 32 digits.
 func looks(id string) bool { return id[len(id)-1] == '0' }
 
 // trim removes all entries of a list after the first keep.

@@ -18,7 +18,7 @@ func (w *world) notify() *notify.Service {
 	return notify.New(notify.Config{Rows: w.rows, Posts: w.posts, Users: w.users, Relations: w.graph})
 }
 
-// told returns an account's notifications, newest first, as "KIND by NAMES", with the
+// notificationsOf returns an account's notifications, newest first, as "KIND by NAMES", with the
 // count if it differs from the number of names, and * if unread.
 func (w *world) told(who social.Identity, grouped bool) []string {
 	w.t.Helper()
@@ -50,7 +50,7 @@ func (w *world) wantTold(who social.Identity, what string, want ...string) {
 	}
 }
 
-// tick advances the clock, so that the next act is later than the last.
+// tick advances the clock, so that the next action is later than the last.
 func tick() { time.Sleep(2 * time.Millisecond) }
 
 func TestAnAccountIsToldWhatOthersDoAndNoMoreWhenTheyTakeItBack(t *testing.T) {

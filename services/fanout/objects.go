@@ -10,8 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// overruled ends all births of an object or a part but the last, with their files. There are
-// several if both sides of a network split put it.
+// removeOverwritten removes all births of an object or part except the last, along with their
+// files. There are several if both sides of a network split put it.
 func (d *derivation) overruled(ctx context.Context, k store.Key, row crdt.Row) error {
 	last, _ := row.Last()
 	lost := slices.DeleteFunc(slices.Clone(row.Births), func(b crdt.Birth) bool { return b.Dot == last.Dot })
@@ -21,7 +21,7 @@ func (d *derivation) overruled(ctx context.Context, k store.Key, row crdt.Row) e
 	return d.endContent(ctx, k, lost)
 }
 
-// endContent ends births of an object or a part, with the files to which they refer.
+// removeContent removes births of an object or part, along with the files that they refer to.
 func (d *derivation) endContent(ctx context.Context, k store.Key, births []crdt.Birth) error {
 	ms := []store.Mutation{{Key: k, Op: store.Remove, Ends: dots(births)}}
 	for _, b := range births {
@@ -34,7 +34,7 @@ func (d *derivation) endContent(ctx context.Context, k store.Key, births []crdt.
 	return d.add(ctx, ms...)
 }
 
-// endBucket ends a bucket of an account that is gone, and releases its name.
+// removeBucket removes a bucket of a deleted account, and releases its name.
 func (d *derivation) endBucket(ctx context.Context, k store.Key) error {
 	owner, name, _ := schema.Split(k)
 	at := schema.BucketName(name)

@@ -32,7 +32,7 @@ func (w *world) bucket(who social.Identity, name string) social.Bucket {
 	return b
 }
 
-// keepObjects makes a row of each kind of the object store.
+// addObjects creates one of each kind of object store row.
 func (w *world) keepObjects(who social.Identity) {
 	w.t.Helper()
 	ctx, kept := w.t.Context(), w.objects()
@@ -48,7 +48,7 @@ func (w *world) keepObjects(who social.Identity) {
 	w.must(err)
 }
 
-// left returns how many files there are once all is done.
+// filesLeft returns the number of files once all work is done.
 func (w *world) filesLeft() int {
 	time.Sleep(time.Minute)
 	synctest.Wait()

@@ -11,22 +11,22 @@ import (
 	"grapevine/store"
 )
 
-// operatorsTime is how old the operators' webhooks may be on a node that does not own their
-// partition. Others learn of a change from their log.
+// operatorsTTL is how stale the operators' webhooks may be on a node that does not own their
+// partition. Owners see changes in their log.
 const operatorsTime = time.Second
 
-// operators remembers the operators' webhooks, since every post and notification is
-// compared with them.
+// operators caches the operators' webhooks, since every post and notification is matched against
+// them.
 type operators struct {
 	rows store.Rows
 
 	mu      sync.Mutex
 	hooks   []schema.Hook
-	until   time.Time // when they are to be read again
-	changes int       // that were noted
+	until   time.Time // when the cache expires
+	changes int       // number of invalidations
 }
 
-// known returns the enabled webhooks. While they cannot be read, the last known ones count.
+// known returns the enabled webhooks. If they cannot be read, it returns the last known ones.
 func (o *operators) known(ctx context.Context) []schema.Hook {
 	now := time.Now()
 	o.mu.Lock()
@@ -47,7 +47,7 @@ func (o *operators) known(ctx context.Context) []schema.Hook {
 	return found
 }
 
-// note makes known read the webhooks again if a change concerns them.
+// note invalidates the cache if a change affects the operators' webhooks.
 func (o *operators) note(c store.Change) {
 	if slices.ContainsFunc(c.Keys, func(k store.Key) bool {
 		return k.Family == schema.FamilyWebhook && schema.Account(k) == social.Operators

@@ -16,12 +16,12 @@ import (
 // Limits of one write.
 const (
 	writeMutations = 500
-	writeBytes     = store.MaxWrite / 2 // by estimate
+	writeBytes     = store.MaxWrite / 2 // estimated
 	mutationBytes  = 64                 // overhead of a mutation beyond its key and value
 )
 
-// A busy worker sends its writes, and its lookups, once in gatherTime. An idle one sends the first
-// gatherBurst at once.
+// A busy worker sends its writes and lookups once per gatherTime. An idle one sends the first
+// gatherBurst immediately.
 const gatherTime, gatherBurst = 50 * time.Millisecond, 8
 
 func newGatherPace(cfg Config) *rate.Limiter {
@@ -39,22 +39,22 @@ type outbox struct {
 	rows        store.Rows
 	partitionOf func(store.Slot) store.Partition
 	metrics     *metrics
-	pace        *rate.Limiter // of rounds
+	pace        *rate.Limiter // limits the rate of rounds
 	hurry       chan struct{} // ends the wait for the next round
 	rounds      sync.WaitGroup
 
 	mu      sync.Mutex
-	targets map[store.Partition][]*parcel // has the partitions that are ready or being written
-	ready   []store.Partition             // for the next round, which has been started if there are any
+	targets map[store.Partition][]*parcel // partitions that are ready or being written
+	ready   []store.Partition             // partitions for the next round, which has been started if this is not empty
 }
 
-// parcel holds mutations of one partition that were sent together. They belong to the sender, who
-// waits for the result.
+// batch holds mutations of one partition that were sent together. The sender owns them, and waits
+// for the result.
 type parcel struct {
 	mutations []addressed
 	bytes     int
 	urgent    bool
-	alone     bool // it was in a write that can never succeed
+	alone     bool // write separately: it was part of a write that failed permanently
 	result    chan<- error
 }
 
@@ -71,8 +71,8 @@ func newOutbox(cfg Config, m *metrics) *outbox {
 	}
 }
 
-// send writes mutations and returns when all have their durable copies, or an error if
-// some may not. Urgent ones do not wait for others to share messages with.
+// send writes mutations and returns when all are durable, or an error if some may not be. Urgent
+// mutations do not wait to be combined with others.
 func (o *outbox) send(ctx context.Context, ms []store.Mutation, urgent bool) error {
 	if len(ms) == 0 {
 		return nil
@@ -101,7 +101,7 @@ func (o *outbox) send(ctx context.Context, ms []store.Mutation, urgent bool) err
 // wait returns when no write is in progress.
 func (o *outbox) wait() { o.rounds.Wait() }
 
-// split groups mutations by partition into parcels that fit a write.
+// split groups mutations by partition into batches that each fit in one write.
 func (o *outbox) split(ms []store.Mutation) []parcel {
 	order := make([]uint64, len(ms))
 	for i := range ms {
@@ -118,7 +118,7 @@ func (o *outbox) split(ms []store.Mutation) []parcel {
 			parcels = append(parcels, parcel{mutations: all[i:i]})
 			last = &parcels[len(parcels)-1]
 		}
-		last.mutations = append(last.mutations, m) // within all
+		last.mutations = append(last.mutations, m) // stays within the backing array of all
 		last.bytes += size
 	}
 	return parcels
@@ -163,8 +163,8 @@ func (o *outbox) round(ctx context.Context) {
 	})
 }
 
-// take returns, for each partition that is ready, the next parcels that fit into one write. It also
-// reports whether an urgent one has come meanwhile.
+// take returns, for each ready partition, the next batches that fit in one write. It also reports
+// whether an urgent batch has arrived meanwhile.
 func (o *outbox) take() (taken [][]*parcel, urgent bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -188,8 +188,8 @@ func (o *outbox) take() (taken [][]*parcel, urgent bool) {
 	return taken, urgent
 }
 
-// finish reports the result of a write to its senders. If parcels can never succeed together, it
-// queues them again, to be written one by one.
+// finish reports the result of a write to its senders. If a write of several batches failed
+// permanently, it queues them again to be written one by one.
 func (o *outbox) finish(ctx context.Context, parcels []*parcel, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -211,8 +211,8 @@ func (o *outbox) finish(ctx context.Context, parcels []*parcel, err error) {
 	o.schedule(ctx, p)
 }
 
-// merge returns the mutations of parcels, with only the last one for each row. They are in the
-// order of their keys, in which the owners store them fastest.
+// merge returns the mutations of the batches, keeping only the last one for each row. They are
+// sorted by key, the order in which owners store them fastest.
 func merge(parcels []*parcel) []store.Mutation {
 	all := parcels[0].mutations
 	if len(parcels) > 1 {
@@ -239,8 +239,9 @@ func merge(parcels []*parcel) []store.Mutation {
 	return ms
 }
 
-// gatherKeys moves keys, which lie all over memory, next to one another. The processor fetches many
-// of them at once for that. Sorting and storing them would wait for each, again and again.
+// packKeys copies the keys, which are scattered in memory, into one contiguous buffer. The CPU can
+// fetch many keys in parallel while copying, whereas sorting and storing them would repeatedly
+// stall on cache misses.
 func gatherKeys(all []addressed) {
 	size := 0
 	for _, m := range all {

@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// ledger accepts writes one by one, each when the test allows it.
+// gatedWriter accepts writes one by one, each when the test allows it.
 type ledger struct {
 	store.Rows
 	let    chan struct{}

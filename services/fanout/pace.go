@@ -7,13 +7,15 @@ import (
 )
 
 const (
-	// busyFrom is the rate of changes with consequences, a second, from which a worker pauses.
+	// busyRate is the number of changes with consequences per second at which a worker starts to
+	// pause.
 	busyFrom = 300
-	// The pause is rowPause for each row that the node writes in a second, within bounds.
+	// The pause is rowPause for each row that the node writes per second, between minPause and
+	// maxPause.
 	rowPause, leastPause, mostPause = 2500 * time.Nanosecond, 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// pace tells from the log how busy a node is. Only the worker's loop uses it.
+// pace estimates from the log how busy a node is. Only the worker's loop uses it.
 type pace struct {
 	since         time.Time
 	sources, rows int // read since then
@@ -26,7 +28,7 @@ func (p *pace) note(c store.Change, hasConsequences bool) {
 	}
 }
 
-// pause returns how long to let changes gather.
+// pause returns how long to let changes accumulate.
 func (p *pace) pause(now time.Time) time.Duration {
 	passed := now.Sub(p.since).Seconds()
 	if passed < beat.Seconds() {

@@ -28,7 +28,7 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 		return err
 	}
 	if listed && len(links.Tags)+len(links.Mentions) > 0 {
-		// The post may have been edited already. In a restored backup, it was.
+		// The post may already have been edited, for example if it comes from a restored backup.
 		if links, err = d.current(id, links); err != nil {
 			return err
 		}
@@ -52,7 +52,8 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 	}
 	if links.ReplyTo != "" {
 		ms = append(ms, store.Mutation{Key: schema.Reply(links.ReplyTo, id), Value: cause})
-		// An earlier release takes an unlisted reply for a followers-only one, and may have marked it.
+		// An earlier release treats an unlisted reply as followers-only, and may have marked it as
+		// uncounted.
 		if !audience.Visibility.Open() || audience.Visibility == social.Unlisted && !listed {
 			ms = append(ms, store.Mutation{Key: schema.Uncounted(links.ReplyTo, id), Value: cause})
 		}
@@ -65,8 +66,8 @@ func (d *derivation) link(ctx context.Context, author, id string, row crdt.Row, 
 	return d.add(ctx, ms...)
 }
 
-// toldAt returns the time of a post for those whom it mentions or answers, 0 if nobody is to be
-// told, since the post came from elsewhere.
+// notificationTime returns the time to use in notifications of a post's mentions and reply. It
+// returns 0 for an imported post, which notifies nobody.
 func (d *derivation) toldAt(id string, listed crdt.Row, links schema.Links) (hlc.Timestamp, error) {
 	first, _ := listed.First()
 	if len(links.Mentions) == 0 && links.ReplyTo == "" && links.Quote == "" && links.PollEnd.IsZero() {
@@ -79,9 +80,9 @@ func (d *derivation) toldAt(id string, listed crdt.Row, links schema.Links) (hlc
 	return first.Time, err
 }
 
-// withdraw removes the rows derived from a post, and others' likes, reposts and replies
-// beside it. The author post row and the edits say which rows these are, so the caller
-// removes them only after the removals are acknowledged.
+// withdraw removes the rows derived from a post, and other users' like, repost and reply rows under
+// it. The author post row and the edits identify these rows, so the caller removes them only after
+// these removals are acknowledged.
 func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.Row) error {
 	audience, err := schema.DecodeAudience(row)
 	if err != nil {
@@ -109,8 +110,8 @@ func (d *derivation) withdraw(ctx context.Context, author, id string, row crdt.R
 	return d.endUnderPost(ctx, id, false)
 }
 
-// bury removes the author post row and the edits of a deleted post, which record the
-// deletion. It comes last.
+// removeTombstone removes the author post row and the edits of a deleted post, which record the
+// deletion. This is the last step.
 func (d *derivation) bury(ctx context.Context, author, id string) error {
 	if err := d.endUnderPost(ctx, id, true); err != nil {
 		return err
@@ -118,8 +119,8 @@ func (d *derivation) bury(ctx context.Context, author, id string) error {
 	return d.add(ctx, present(schema.AuthorPost(author, id), false))
 }
 
-// remains treats as late what still lies under a post that was buried: an earlier build may have
-// done that, which knows fewer kinds of row.
+// removeLeftovers treats any rows still under a post whose tombstone was removed as late writes. An
+// earlier build, which knows fewer kinds of row, may have removed the tombstone.
 func (d *derivation) remains(ctx context.Context, id string) error {
 	for _, family := range schema.Under(schema.FamilyPost) {
 		err := d.each(family, schema.Post(id), func(e store.Entry) error {
@@ -133,8 +134,8 @@ func (d *derivation) remains(ctx context.Context, id string) error {
 	return nil
 }
 
-// endUnderPost removes the rows that lie under a post: its sources, such as the edits,
-// or all others.
+// removePostChildren removes rows under a post: either its source rows, such as edits, or all the
+// others.
 func (d *derivation) endUnderPost(ctx context.Context, id string, sources bool) error {
 	for _, family := range schema.Under(schema.FamilyPost) {
 		if schema.KindOf(family).IsSource() != sources {
@@ -147,8 +148,8 @@ func (d *derivation) endUnderPost(ctx context.Context, id string, sources bool) 
 	return nil
 }
 
-// reposted makes the row beside the post match the user's repost. If both sides of a
-// network split made one, the earlier stays.
+// reposted makes the post's reverse index row match the user's repost. If both sides of a network
+// split created a repost, the earlier one is kept.
 func (d *derivation) reposted(ctx context.Context, k store.Key, row crdt.Row) error {
 	user, post, _ := schema.Split(k)
 	first, _ := row.First()

@@ -21,7 +21,7 @@ func everyFamily() []store.Family {
 	return all
 }
 
-// tells returns the keys of all rows with an id in their key or value.
+// keysContaining returns the keys of all rows whose key or value contains an id.
 func (w *world) tells(id string) []store.Key {
 	var keys []store.Key
 	for _, f := range everyFamily() {
@@ -193,8 +193,7 @@ func TestMentionsAndRepliesAreListedWhereTheyBelong(t *testing.T) {
 	})
 }
 
-// TestCountsTellNobodyOfAReplyThatNotAllMaySee: users who may see the reply still find it
-// in the thread.
+// TestCountsExcludeNonPublicReplies: users who may see the reply still find it in the thread.
 func TestCountsTellNobodyOfAReplyThatNotAllMaySee(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
@@ -309,8 +308,8 @@ func TestADeletedAccountTakesWhatItDidWithPosts(t *testing.T) {
 	})
 }
 
-// TestInterruptedAnywhereConsequencesComeToBe performs acts while some calls of the store
-// fail at regular intervals, and finally compares the reverse index rows with the source.
+// TestConsequencesAreWrittenDespiteFailures performs actions while store calls fail at regular
+// intervals, and then compares the reverse index rows with their sources.
 func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 	inBubble(t, func(w *world) {
 		w.start(newLog(w), true, nil)
@@ -358,8 +357,8 @@ func TestInterruptedAnywhereConsequencesComeToBe(t *testing.T) {
 	})
 }
 
-// reversesAre checks that the rows of the reverse index row family match those of the source family,
-// with the two parts of the keys exchanged.
+// wantReverseRows checks that the rows of the reverse family match those of the source family, with
+// the two parts of each key swapped.
 func (w *world) reversesAre(reverse, source store.Family) {
 	w.t.Helper()
 	halves := func(f store.Family, turn bool) (all []string) {

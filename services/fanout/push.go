@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// push adds a job for each push subscription of a user that wants a notification. Subscriptions
-// and jobs lie in the notification's slot, so this is a local read, and no further write.
+// push adds a job for each of a user's push subscriptions that wants a notification. Subscriptions
+// and jobs are in the notification's slot, so this costs one local read and no extra write.
 func (d *derivation) push(ctx context.Context, user string, kind social.NotificationKind, notification string) error {
 	subscriptions, err := d.rows.Scan(d.reads, schema.Pushes(user))
 	if err != nil {

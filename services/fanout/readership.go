@@ -9,19 +9,19 @@ import (
 	"grapevine/store"
 )
 
-// readership says to whose homes the posts of an author go.
+// readership describes which home timelines receive an author's posts.
 type readership struct {
-	highFollower hlc.Timestamp // when the author became so; 0 if never
+	highFollower hlc.Timestamp // when the author became high-follower; 0 if never
 	restored     hlc.Timestamp // when a backup was restored into the author's slot; 0 if never
-	followers    []string      // unless there are many
-	many         bool          // they must be scanned: the author is high-follower, or they fill a page
+	followers    []string      // empty if many is set
+	many         bool          // followers must be scanned: the author is high-follower, or they fill a page
 }
 
-// readershipBytes bounds the cache of readerships.
+// readershipBytes is the maximum size of the readership cache.
 const readershipBytes = 4 << 20
 
-// readerships caches them by author. The store drops one before the change is in its log, so a
-// lane finds here all that it would find in the rows.
+// readerships caches each author's readership. The store invalidates an entry before it logs the
+// change, so a lane sees everything here that it would see in the rows.
 type readerships struct {
 	rows    store.Rows
 	current func(context.Context, store.Slot) bool

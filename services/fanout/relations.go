@@ -12,11 +12,10 @@ import (
 	"grapevine/store"
 )
 
-// No follow or friendship may exist while one account blocks the other. Services check
-// that before they write, but a block and a follow made at the same time can miss each
-// other. They meet in the blocker's slot, which holds the block and all relations of the
-// two accounts, including the reverse index rows of the other's. Whichever is processed later finds
-// the other.
+// No follow or friendship may exist while one account blocks the other. Services check this before
+// they write, but a concurrent block and follow can miss each other. The blocker's slot holds the
+// block and all relations between the two accounts, including the reverse index rows of the other
+// account's actions. So whichever is processed later sees the other.
 
 // relation derives the consequences of a row about two accounts.
 func (d *derivation) relation(ctx context.Context, k store.Key, row crdt.Row) error {
@@ -76,8 +75,8 @@ func (d *derivation) reverseUnlessBlocked(ctx context.Context, user, other strin
 	return d.add(ctx, reverse(beside, row))
 }
 
-// refuse removes an act of the other and its reverse index row in the user's slot if the user blocks
-// the other.
+// removeIfBlocked removes the other account's action, and its reverse index row in the user's slot,
+// if the user blocks the other account.
 func (d *derivation) refuse(ctx context.Context, user, other string, reverse, source store.Key) (refused bool, err error) {
 	if refused, err = d.blocks(user, other); err != nil || !refused {
 		return false, err
@@ -88,8 +87,8 @@ func (d *derivation) refuse(ctx context.Context, user, other string, reverse, so
 	return true, d.flush(ctx)
 }
 
-// admit processes a new or a former follower. It removes a follower whom the author
-// blocks; that change is then processed in turn.
+// followerChanged processes a new or former follower. It removes a follower whom the author blocks;
+// that change is then processed in turn.
 func (d *derivation) admit(ctx context.Context, author, follower string, follow crdt.Row) error {
 	if follow.Exists() {
 		refused, err := d.refuse(ctx, author, follower, schema.Follower(author, follower), schema.Following(follower, author))
@@ -103,8 +102,9 @@ func (d *derivation) admit(ctx context.Context, author, follower string, follow 
 	return d.fillHome(ctx, author, follower, follow)
 }
 
-// vet turns follows into requests if they were made after the author locked the account, through a
-// node that had not heard of that. The lock and the follower meet in the author's slot.
+// enforceLock turns follows into requests if they were made after the author locked the account,
+// through a node that had not received the lock. The lock and the follower row are both in the
+// author's slot.
 func (d *derivation) vet(ctx context.Context, author string, followers ...store.Entry) error {
 	account, err := d.get(schema.User(author))
 	if err != nil || !schema.IsSet(account, schema.FieldLocked) {
@@ -131,10 +131,10 @@ func (d *derivation) vet(ctx context.Context, author string, followers ...store.
 	return nil
 }
 
-// approve turns requests into follows if the author has unlocked the account. A request may also arrive
-// after that, from a node that had not heard of it.
+// approve turns requests into follows if the author has unlocked the account. A request may also
+// arrive after the unlock, from a node that had not received it.
 func (d *derivation) approve(ctx context.Context, author string, applicants ...store.Entry) error {
-	unlocked := func(account crdt.Row) bool { // and not just ignorant of its lock
+	unlocked := func(account crdt.Row) bool { // explicitly unlocked, not just missing the lock
 		_, everLocked := account.Field(schema.FieldLocked)
 		return everLocked && !schema.IsSet(account, schema.FieldLocked)
 	}
@@ -172,7 +172,7 @@ func (d *derivation) blocks(user, other string) (bool, error) {
 }
 
 // block writes the reverse index row of a block, and removes all relations between the two accounts
-// that the blocker's slot knows.
+// that are recorded in the blocker's slot.
 func (d *derivation) block(ctx context.Context, user, other string, stands bool) error {
 	if err := d.add(ctx, present(schema.BlockedBy(other, user), stands)); err != nil || !stands {
 		return err
@@ -204,9 +204,8 @@ func (d *derivation) block(ctx context.Context, user, other string, stands bool)
 	return d.flush(ctx)
 }
 
-// ended removes what the other agreed to with the user, or follows, if it is older than
-// the user's act. Anything later stands, as an answer to the act. The row of the act is
-// removed last.
+// ended removes the other account's friendship or follow rows that are older than the user's
+// action. Later rows are kept, as a response to the action. The action's row is removed last.
 func (d *derivation) ended(ctx context.Context, act store.Key, row crdt.Row) error {
 	if !row.Exists() {
 		return nil

@@ -33,8 +33,8 @@ func newNetwork() *network {
 
 func (n *network) blocked(e edge) bool { return n.blocks[e] || n.blocks[e.back()] }
 
-// from returns the targets of edges that start at an account and satisfy holds,
-// ascending.
+// from returns the targets of the edges that start at an account and satisfy holds, in ascending
+// order.
 func from(edges map[edge]bool, who string, holds func(edge) bool) []string {
 	ids := []string{}
 	for e := range edges {
@@ -76,7 +76,7 @@ func (n *network) home(who string) []string {
 	return ids[:min(len(ids), social.DefaultPage)]
 }
 
-// act performs an act in the model and reports whether it is allowed.
+// act performs an action in the model and reports whether it is allowed.
 func (n *network) act(what string, e edge) bool {
 	switch what {
 	case "follow", "befriend":
@@ -107,7 +107,7 @@ func (n *network) act(what string, e edge) bool {
 	return true
 }
 
-// do performs the same act through the services.
+// do performs the same action through the services.
 func (w *world) do(what string, e edge) error {
 	befriend := func(ctx context.Context, who social.Identity, ref, other string) error {
 		_, err := w.graph.Befriend(ctx, who, ref, other)
@@ -182,8 +182,8 @@ func TestRandomRelationsAreThoseOfANaiveModel(t *testing.T) {
 	}
 }
 
-// relateAtRandom performs random acts between accounts, sometimes before the consequences
-// of the last one are written, and compares the results with the model now and then.
+// relateAtRandom performs random actions between accounts, sometimes before the consequences of the
+// previous one are written, and periodically compares the results with the model.
 func (w *world) relateAtRandom(random *rand.Rand) {
 	w.start(newLog(w), true, nil)
 	n := newNetwork()

@@ -10,8 +10,8 @@ import (
 )
 
 // The rows of a backup go through fan-out again, because some of their consequences may not have
-// been written when the backup was made. But they arrive in any order, long after the fact, and
-// must not add anything that the cluster did not show. schema.Restored tells them from new rows.
+// been written when the backup was made. But they arrive in any order, much later, and must not add
+// anything that the cluster did not show. schema.Restored distinguishes them from new rows.
 
 // restoredAt returns when a backup was restored into a slot, 0 if never.
 func (d *derivation) restoredAt(slot store.Slot) (hlc.Timestamp, error) {
@@ -19,8 +19,8 @@ func (d *derivation) restoredAt(slot store.Slot) (hlc.Timestamp, error) {
 	return mark.Time(), err
 }
 
-// redeliver adds a restored post to the homes of those who followed its author when it was made.
-// What later followers got of it is in the backup.
+// redeliver adds a restored post to the home timelines of users who followed its author when it was
+// created. The entries of later followers are in the backup.
 func (d *derivation) redeliver(ctx context.Context, author, id string, made hlc.Timestamp) error {
 	return d.pages(schema.FamilyFollower, schema.User(author), func(page []store.Entry) error {
 		followers := schema.Others(page)
@@ -39,7 +39,7 @@ func (d *derivation) redeliver(ctx context.Context, author, id string, made hlc.
 }
 
 // restoredFollow returns the time of a follow that came from a backup, and 0 for any other. The
-// older posts that it brought to the follower's home are in the backup.
+// home entries that the follow backfilled are in the backup.
 func (d *derivation) restoredFollow(follower, author string) (hlc.Timestamp, error) {
 	restored, err := d.restoredAt(schema.User(author).Slot)
 	if err != nil || restored == 0 {
@@ -52,10 +52,10 @@ func (d *derivation) restoredFollow(follower, author string) (hlc.Timestamp, err
 	return 0, err
 }
 
-// notifiedBefore reports whether a restored act had its notification, although the inbox lacks
-// the one that follows from the rows restored so far.
+// notifiedBefore reports whether a restored action already produced a notification, even though the
+// inbox lacks the one derived from the rows restored so far.
 func (d *derivation) notifiedBefore(user string, told schema.Told, at hlc.Timestamp) (bool, error) {
-	// Which of these two an act gets depends on a row that may be restored later.
+	// Which of these two an action produces depends on a row that may be restored later.
 	if told.Kind == social.NotifyFriendRequest || told.Kind == social.NotifyFriendAccept {
 		for _, kind := range []social.NotificationKind{social.NotifyFriendRequest, social.NotifyFriendAccept} {
 			there, err := d.get(schema.Notification(user, schema.Told{Kind: kind, Actor: told.Actor}.ID(user, at)))
@@ -64,7 +64,7 @@ func (d *derivation) notifiedBefore(user string, told schema.Told, at hlc.Timest
 			}
 		}
 	}
-	// It was trimmed if it is older than all of a full inbox.
+	// It was trimmed if the inbox is full and has only newer notifications.
 	oldest, err := d.rows.Scan(d.reads, schema.Of(schema.FamilyNotification, user, "", false, 1))
 	if err != nil || len(oldest) == 0 || schema.Other(oldest[0].Key) < told.ID(user, at) {
 		return false, err

@@ -16,7 +16,7 @@ import (
 
 func backfillTwo(c *fanout.Config) { c.Backfill = 2 }
 
-// restore returns a new world with the rows of a backup, which arrive as a restore sends them:
+// restore returns a new fixture with the rows of a backup, which arrive as a restore sends them:
 // first those without consequences, then the others one by one, in any order.
 func (w *world) restore(backup []store.Entry, random *rand.Rand) *world {
 	time.Sleep(time.Hour)
@@ -53,14 +53,14 @@ func TestARestoreGivesTheSameRowsInWhateverOrderTheyArrive(t *testing.T) {
 			_, err := w.graph.Befriend(t.Context(), pair[0], pair[0].User, pair[1].User)
 			then(err)
 		}
-		// A follow that brings only some of the earlier posts.
+		// A follow that backfills only some of the earlier posts.
 		for range 5 {
 			w.post(ann, social.NewPost{Text: "before"})
 		}
 		then(nil)
 		then(w.graph.Follow(t.Context(), cy, cy.User, ann.User))
 		w.post(ann, social.NewPost{Text: "after"})
-		// Rows that are removed if what they lie under is missing.
+		// Rows that are removed if their parent is missing.
 		_, err := w.rows.Write(t.Context(), store.Write{Mutations: []store.Mutation{
 			{Key: schema.UserList(ann.User, "list"), Op: store.Put}, {Key: schema.ListMember(ann.User, "list", bob.User), Op: store.Put},
 		}})

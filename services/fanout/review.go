@@ -11,22 +11,22 @@ import (
 	"grapevine/store"
 )
 
-// A removal ends only the births that its coordinator knows. So if two nodes both
-// believed that they lead and put a reverse index row twice, it may outlive its source. Consequences
-// of an earlier act may also remove the reverse index row of a later one. Therefore every owner of
-// either row compares both again, a while after it received a change of one. DESIGN.md
-// explains why the last comparison leaves them equal.
+// A removal ends only the births that its coordinator knows. So if two nodes both acted as leader
+// and put a reverse index row twice, it may outlive its source. The consequences of an earlier
+// action may also remove the reverse index row of a later one. Therefore every owner of either row
+// compares the two again, some time after it receives a change to one. DESIGN.md explains why the
+// last comparison leaves them consistent.
 
 // reviewer is the name of the review's cursor in the change log.
 const reviewer = "mirrors" // stored, so it keeps this name
 
 const (
-	reviewBeat  = time.Second      // between rounds, while pairs wait
-	reviewSave  = 10 * time.Second // between durable cursors, while they move
+	reviewBeat  = time.Second      // between rounds, while pairs are waiting
+	reviewSave  = 10 * time.Second // between saves of the cursor, while it advances
 	reviewChunk = 256              // pairs read at once
 )
 
-// pair holds the keys of an act and its reverse index row: see schema.Pair.
+// pair holds the keys of a source row and its reverse index row: see schema.Pair.
 type pair struct{ source, reverse store.Key }
 
 func pairOf(k store.Key) (p pair, ok bool) {
@@ -52,8 +52,8 @@ func (p pair) becomes(source crdt.Row) store.Mutation {
 	return present(p.reverse, source.Exists())
 }
 
-// look is a row that changed here: one of a pair to compare or, without a pair, an edit or a row
-// that may stray.
+// reviewItem is a row that changed on this node: one of a pair to compare or, if it has no pair, an
+// edit or a row that may be orphaned.
 type look struct {
 	pair
 	changed store.Key
@@ -66,7 +66,7 @@ type look struct {
 // review reads the change log with a cursor of its own, behind the worker.
 type review struct {
 	worker  *Worker
-	looks   []look // that are waiting
+	looks   []look // waiting for review
 	after   uint64 // the last change read
 	more    bool   // the log was not read to its end
 	saved   uint64 // the durable cursor
@@ -105,8 +105,8 @@ func (r *review) run(ctx context.Context) {
 	}
 }
 
-// readFor reads the log at the end of a time, and meanwhile whenever it presses: under load it
-// has less than a beat of changes in memory.
+// readFor reads the log after d has passed, and meanwhile whenever urgent fires: under load, the
+// log keeps less than one reviewInterval of changes in memory.
 func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan struct{}) {
 	for over := time.After(d); ; r.read(ctx) {
 		select {
@@ -120,7 +120,7 @@ func (r *review) readFor(ctx context.Context, d time.Duration, pressing <-chan s
 	}
 }
 
-// reviewed has the families whose changes call for looks, ascending.
+// reviewed lists the families whose changes need a review, in ascending order.
 var reviewed = func() (families []store.Family) {
 	for f, kind := range schema.Kinds() {
 		if _, paired := pairOf(store.Key{Family: f}); paired || kind.NamesActor() || mayStray(f) || f == schema.FamilyEdit {
@@ -130,12 +130,12 @@ var reviewed = func() (families []store.Family) {
 	return families
 }()
 
-// read reads changes until the end of the log, or until too many pairs wait.
+// read reads changes until the end of the log, or until too many pairs are waiting.
 func (r *review) read(ctx context.Context) {
 	for r.more = true; r.more; {
 		changes, err := r.worker.cfg.Log.Changes(ctx, r.after, readChunk)
 		if err != nil {
-			return // the worker, which reads the same log, logs it
+			return // the worker reads the same log, and logs the error
 		}
 		for _, c := range changes {
 			if len(r.looks) >= r.worker.cfg.MaxPending {
@@ -147,8 +147,8 @@ func (r *review) read(ctx context.Context) {
 	}
 }
 
-// note queues the looks that a change calls for. It skips rows of a snapshot, which the
-// sender has reviewed, and hints, which their owners will review.
+// note queues the review items for a change. It skips rows of a snapshot, which the sender has
+// reviewed, and hints, which their owners will review.
 func (r *review) note(c store.Change) {
 	r.after = c.Seq
 	if c.Dot.IsZero() || r.worker.cfg.Hinted(c.Partition) {
@@ -167,7 +167,7 @@ func (r *review) note(c store.Change) {
 	}
 }
 
-// look mends the rows that are due.
+// reviewDue checks and repairs the rows that are due.
 func (r *review) look(ctx context.Context) {
 	var pairs, edits, singles []look
 	now := time.Now()
@@ -185,22 +185,22 @@ func (r *review) look(ctx context.Context) {
 		return true
 	})
 	if len(r.looks) == 0 {
-		r.looks = nil // a burst may have made it long
+		r.looks = nil // release memory after a burst
 	}
 	r.mend(ctx, pairs, r.unlike)
 	r.mend(ctx, edits, r.outdated)
 	r.mend(ctx, singles, r.strays)
 }
 
-// seenTo reports whether the worker is done with the change that caused a look.
+// workerDone reports whether the worker is done with the change that produced a review item.
 func (r *review) seenTo(l look) bool {
 	r.worker.mu.Lock()
 	defer r.worker.mu.Unlock()
 	return l.seq <= r.worker.backlog.read && r.worker.backlog.bySeen[l.seen] == nil
 }
 
-// check returns the looks whose rows are wrong, the mutations that repair them, and the looks
-// that could not be read.
+// check returns the items whose rows are wrong, the mutations that repair them, and the items that
+// could not be read.
 type check func(context.Context, []look) (wrong []look, ms []store.Mutation, unread []look)
 
 // mend repairs what a check finds. Rows that cannot be read or written now are postponed.
@@ -220,14 +220,15 @@ func (r *review) mend(ctx context.Context, looks []look, find check) {
 	}
 }
 
-// unlike is the check for reverse index rows that do not match their sources, as read from a majority.
+// mismatched is the check for reverse index rows that do not match their sources, as read from a
+// majority.
 func (r *review) unlike(ctx context.Context, looks []look) (unlike []look, ms []store.Mutation, unread []look) {
 	unlike, _, unread = r.compare(ctx, looks)
 	unlike, ms, unsure := r.compare(schema.Majority(ctx), unlike)
 	return unlike, ms, append(unread, unsure...)
 }
 
-// outdated is the check for edited posts whose hashtags and mentions are not those of their text.
+// outdated is the check for edited posts whose hashtags and mentions do not match their text.
 func (r *review) outdated(ctx context.Context, looks []look) (outdated []look, ms []store.Mutation, unread []look) {
 	revise := func(reads context.Context, id string) ([]store.Mutation, error) {
 		d := r.worker.derivation(reads)
@@ -291,8 +292,8 @@ func (r *review) compareApart(ctx context.Context, looks []look) (unlike []look,
 	return unlike, ms, unread
 }
 
-// ancient reports whether the change was already old when it arrived, like
-// Worker.ancient. The owners at that time have reviewed it.
+// isHistorical reports whether the change was already old when it arrived, like
+// Worker.isHistorical. The owners at that time have reviewed it.
 func (l look) ancient(source, reverse crdt.Row) bool {
 	row := source
 	if l.changed == l.reverse {
@@ -302,8 +303,8 @@ func (l look) ancient(source, reverse crdt.Row) bool {
 }
 
 // difference returns the mutation that makes the reverse index row match the source, and whether it
-// is needed. A removal ends only the births that were read, since later ones come from
-// later acts.
+// is needed. A removal ends only the births that were read, since later ones come from later
+// actions.
 func (p pair) difference(source, reverse crdt.Row) (store.Mutation, bool) {
 	if p.source.Family == schema.FamilyPost && source.Exists() {
 		return store.Mutation{}, false // only its derivation knows where a post belongs
@@ -324,8 +325,8 @@ func (r *review) cursor() uint64 {
 	return at
 }
 
-// save stores the cursor durably, at most every reviewSave. Errors are ignored: the
-// worker logs those of a full disk.
+// save stores the cursor durably, at most once per reviewSave. It ignores errors: the worker
+// already logs a full disk.
 func (r *review) save(ctx context.Context) {
 	at := r.cursor()
 	if at == r.saved || time.Since(r.savedAt) < reviewSave {

@@ -17,10 +17,11 @@ import (
 	"grapevine/store"
 )
 
-// act holds the keys of an account's act and of its reverse index row.
+// action holds the keys of a source row and its reverse index row.
 type act struct{ source, reverse store.Key }
 
-// acts performs one act of each kind, and returns them once they have their reverse index rows.
+// actions performs one action of each kind, and returns them once they have their reverse index
+// rows.
 func (w *world) acts() map[string]act {
 	w.t.Helper()
 	ann, bob := w.signUp("ann"), w.signUp("bob")
@@ -42,7 +43,7 @@ func (w *world) acts() map[string]act {
 	_, err := w.graph.Befriend(w.t.Context(), ann, ann.User, bob.User)
 	w.must(err)
 	w.must(w.posts.Repost(w.t.Context(), ann, post))
-	eve := w.signUp("eve") // so that the block does not end the acts above
+	eve := w.signUp("eve") // so that the block does not undo the actions above
 	w.must(w.graph.Block(w.t.Context(), ann, ann.User, eve.User))
 	made["block"] = act{schema.Block(ann.User, eve.User), schema.BlockedBy(eve.User, ann.User)}
 	w.rest()
@@ -183,7 +184,7 @@ func TestAReplyThatCameLongBeforeItsPostIsListedAgain(t *testing.T) {
 	})
 }
 
-// After a split, what was derived from an edit that lost may arrive later than both edits.
+// After a split, rows derived from the losing edit may arrive later than both edits.
 func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
 	inBubble(t, func(w *world) {
 		rows := &majorities{Store: w.rows}
@@ -215,9 +216,8 @@ func TestTheLinksOfAnEditedPostComeRightAfterThoseOfAnotherEdit(t *testing.T) {
 	})
 }
 
-// TestEveryOwnerLooks runs a node that leads nothing, while the leader announces
-// everything as done. Only this node can find a reverse index row that differs where the leader did
-// not see it.
+// TestEveryOwnerReviewsPairs runs a node that leads nothing, while the leader announces everything
+// as done. Only this node can find a mismatched reverse index row that the leader did not see.
 func TestEveryOwnerLooks(t *testing.T) {
 	inBubble(t, func(w *world) {
 		other := w.start(newLog(w), false, nil)

@@ -9,11 +9,11 @@ import (
 	"grapevine/store"
 )
 
-// One node may write a consequence of an act while another removes the account that acted. The
-// removal ends only the births that it knows, so the row strays on. Most such rows are compared
-// with their source later. For the others, the review checks the account that they name.
+// One node may write a consequence of an action while another deletes the acting account. The
+// removal ends only the births that it knows, so the row survives as an orphan. Most such rows are
+// compared with their source later. For the others, the review checks the account that they name.
 
-// mayStray reports whether a family's rows name the account that acted, and are in no pair.
+// mayBeOrphaned reports whether a family's rows name the acting account and belong to no pair.
 func mayStray(f store.Family) bool {
 	return f == schema.FamilyDirect || f == schema.FamilyNotification
 }
@@ -47,8 +47,8 @@ func (r *review) strays(ctx context.Context, looks []look) (stray []look, ms []s
 	return stray, ms, unread
 }
 
-// deleted returns, for those accounts that can be read, whether there is a record of their
-// deletion. That an account is missing proves nothing: it may be on its way.
+// deleted returns, for each account that can be read, whether its deletion is recorded. A missing
+// account proves nothing, since it may not have arrived yet.
 func (r *review) deleted(ctx context.Context, accounts []string) map[string]bool {
 	accounts = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(accounts))), func(id string) bool { return id == "" })
 	apart := map[store.Partition][]string{}

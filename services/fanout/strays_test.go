@@ -12,8 +12,8 @@ import (
 	"grapevine/store"
 )
 
-// bother has who write to bob in every way, and returns the rows that name who in their values
-// and were derived from that.
+// contactEveryWay makes a user write to bob in every possible way, and returns the derived rows
+// whose values name that user.
 func (w *world) bother(who, bob social.Identity) (naming []store.Entry) {
 	w.t.Helper()
 	bobs := w.post(bob, social.NewPost{Text: "hello"})
@@ -35,7 +35,7 @@ func (w *world) bother(who, bob social.Identity) (naming []store.Entry) {
 	return naming
 }
 
-// stray writes rows again, as a node does whose writes the clean-up did not know.
+// rewriteConcurrently writes rows again, like a node whose writes the clean-up did not see.
 func (w *world) stray(rows []store.Entry) {
 	for _, e := range rows {
 		last, _ := e.Row.Last()

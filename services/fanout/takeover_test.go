@@ -169,7 +169,7 @@ func TestALeaderThatIsBehindIsNotHelped(t *testing.T) {
 	})
 }
 
-// TestAnItemThatALeaderLeavesOutIsTakenOver: the leader has announced much later changes.
+// TestItemSkippedByLeaderIsTakenOver: the leader has announced much later changes.
 func TestAnItemThatALeaderLeavesOutIsTakenOver(t *testing.T) {
 	inBubble(t, func(w *world) {
 		other := w.start(newLog(w), false, nil)
@@ -191,9 +191,9 @@ func TestAnItemThatALeaderLeavesOutIsTakenOver(t *testing.T) {
 	})
 }
 
-// TestAnAnnouncementBeforeTheChangeDoesNotCount: it comes from the other side of a
-// network split, where no node knew the rows that the change meets here. Rows that
-// already exist are not written again.
+// TestAnnouncementBeforeChangeIsIgnored: it comes from the other side of a network split, where no
+// node had the rows that the change interacts with here. Rows that already exist are not written
+// again.
 func TestAnAnnouncementBeforeTheChangeDoesNotCount(t *testing.T) {
 	inBubble(t, func(w *world) {
 		leader := w.start(newLog(w), true, nil)
@@ -418,7 +418,7 @@ func TestWhatIsPendingCountsWhatIsUnread(t *testing.T) {
 	})
 }
 
-// asked counts reads from a majority, and other reads.
+// readCounter counts majority reads and other reads.
 type asked struct {
 	*servicetest.Store
 	majority, one atomic.Int64
@@ -469,9 +469,9 @@ func TestHistoryThatComesWithACopyOfAPartitionIsNotDoneAgain(t *testing.T) {
 	})
 }
 
-// TestHomesConvergeToTheModel runs two workers, either of which may lead, stop or fail at
-// any time, performs random acts, and compares the homes with those computed naively from
-// the source. Authors become high-follower with two followers, with three, or never.
+// TestHomesConvergeToTheModel runs two workers, either of which may lead, stop or fail at any time,
+// performs random actions, and compares the home timelines with ones computed naively from the
+// source rows. Authors become high-follower with two followers, with three, or never.
 func TestHomesConvergeToTheModel(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(string(rune('a'+seed)), func(t *testing.T) {

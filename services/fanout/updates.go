@@ -9,11 +9,12 @@ import (
 	"grapevine/store"
 )
 
-// An edit of a post concerns those who reposted it, and the end of a poll its author and voters. Each
-// of them gets a row in their own slot, from which the notification is derived like any other.
+// An edit of a post notifies the users who reposted it, and the end of a poll notifies its author
+// and voters. Each of them gets a row in their own slot, from which the notification is derived
+// like any other.
 
-// edited tells those of some reposters, given by their rows beside a post, who had reposted it before its
-// latest edit. Both an edit and a repost call it, since they may arrive in either order.
+// edited takes repost rows of a post, and notifies the users who reposted it before its latest
+// edit. It is called for both edits and reposts, since they may arrive in either order.
 func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, reposts ...store.Entry) error {
 	edit, ok := post.Field(schema.FieldEdit)
 	if !ok {
@@ -36,7 +37,7 @@ func (d *derivation) edited(ctx context.Context, id string, post crdt.Row, repos
 	return d.concern(ctx, schema.Cause{At: edit.Time, By: p.Author}, keys...)
 }
 
-// repostArrived tells a reposter of an edit that overtook the repost.
+// repostArrived notifies a reposter of an edit that arrived before the repost.
 func (d *derivation) repostArrived(ctx context.Context, repost store.Entry) error {
 	if !repost.Row.Exists() {
 		return nil
@@ -49,8 +50,9 @@ func (d *derivation) repostArrived(ctx context.Context, repost store.Entry) erro
 	return d.edited(ctx, id, post, repost)
 }
 
-// deadline records when the poll of a new post ends, or removes what a deleted post's poll left in
-// its slot. An imported poll notifies nobody, and a backup has the deadlines of those that were open.
+// deadline records when the poll of a new post ends, or removes the poll rows of a deleted post
+// from its slot. An imported poll notifies nobody, and a backup already contains the deadlines of
+// open polls.
 func (d *derivation) deadline(ctx context.Context, author, id string, row crdt.Row, links schema.Links, listed bool) error {
 	key := schema.PollDeadline(id, links.PollEnd)
 	if !listed {
@@ -67,8 +69,8 @@ func (d *derivation) deadline(ctx context.Context, author, id string, row crdt.R
 	return d.add(ctx, present(key, true))
 }
 
-// pollClosed tells the author and the voters of a poll whose deadline row was removed, unless the
-// post is gone, too.
+// pollClosed notifies the author and voters of a poll whose deadline row was removed, unless the
+// post is deleted too.
 func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 	id := schema.Other(deadline)
 	row, err := d.get(schema.Post(id))
@@ -92,7 +94,7 @@ func (d *derivation) pollClosed(ctx context.Context, deadline store.Key) error {
 	})
 }
 
-// concern writes a cause to the rows that do not have it yet.
+// putCause writes a cause to the rows that do not have it yet.
 func (d *derivation) concern(ctx context.Context, cause schema.Cause, keys ...store.Key) error {
 	if len(keys) == 0 {
 		return nil
@@ -101,13 +103,13 @@ func (d *derivation) concern(ctx context.Context, cause schema.Cause, keys ...st
 	for i, k := range keys {
 		ms[i] = store.Mutation{Key: k, Op: store.Put, Value: schema.EncodeCause(cause)}
 	}
-	if lacking, err := d.lacking(ms); err == nil { // an owner out of reach gets all of them later
+	if lacking, err := d.lacking(ms); err == nil { // if an owner is unreachable, write all of them
 		ms = lacking
 	}
 	return d.add(ctx, ms...)
 }
 
-// endWith removes a row of Edited or PollEnded if the repost or vote beside it is gone.
+// removeWithAction removes an Edited or PollEnded row if the corresponding repost or vote is gone.
 func (d *derivation) endWith(ctx context.Context, k, act store.Key) error {
 	rows, err := d.rows.GetMany(d.reads, []store.Key{k, act})
 	if err != nil || !rows[0].Exists() || rows[1].Exists() {

@@ -52,7 +52,7 @@ func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
 			w.must(err)
 			tick()
 		}
-		l.hold(true) // so that the edit overtakes the row beside the post
+		l.hold(true) // so that the edit arrives before the repost's reverse index row
 		w.must(w.posts.Repost(ctx, bob, post))
 		edit("one")
 		w.must(w.posts.Repost(ctx, eve, post))
@@ -73,7 +73,7 @@ func TestTheLatestEditNotifiesThoseWhoHadReposted(t *testing.T) {
 	})
 }
 
-// held implements posts.Deadlines.
+// localIndex implements posts.Deadlines.
 type held struct{ store.Rows }
 
 func (h held) ScanIndexHeld(r store.IndexRange) ([]store.Entry, error) {

@@ -11,9 +11,9 @@ import (
 	"grapevine/store"
 )
 
-// hook queues a notification for those of the user's webhooks that want it, and of the
-// operators'. The notification must already be added, in the same write or an earlier one:
-// a delivery refers to it.
+// hook queues a notification for the user's and the operators' webhooks that subscribe to it. The
+// notification must already have been added, in the same write or an earlier one, because
+// deliveries refer to it.
 func (d *derivation) hook(ctx context.Context, user, event, notification string) error {
 	hooks, err := hooksOf(d.reads, d.rows, user)
 	if err != nil {
@@ -52,10 +52,10 @@ func hooksOf(ctx context.Context, rows store.Rows, user string) ([]schema.Hook, 
 	return hooks, nil
 }
 
-// hookPost queues an event about a post for the webhooks of its author, of the users that
-// it mentions or answers and, if it is public, of the operators. Subject is an id with the
-// time of the event. Webhooks in partitions that cannot be reached get nothing: the change
-// of the post must not wait for them.
+// hookPost queues an event about a post for the webhooks of its author, of the users that it
+// mentions or replies to and, if it is public, of the operators. subject is an id that contains the
+// time of the event. Webhooks in unreachable partitions are skipped, because the change to the post
+// must not wait for them.
 func (d *derivation) hookPost(ctx context.Context, event, subject string, p social.Post, concerned ...string) error {
 	about := schema.Matter{Post: p}
 	var ms []store.Mutation
@@ -83,7 +83,8 @@ func (d *derivation) hookPost(ctx context.Context, event, subject string, p soci
 	return d.addAbsent(ctx, ms)
 }
 
-// hookNew tells the operators' webhooks of a new public post. Reposts are notifications.
+// hookNew queues a new public post for the operators' webhooks. Reposts are sent as notifications
+// instead.
 func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Audience) error {
 	if a.Visibility != social.Public || len(d.operators(d.reads)) == 0 {
 		return nil
@@ -96,8 +97,8 @@ func (d *derivation) hookNew(ctx context.Context, author, id string, a schema.Au
 	return d.hookPost(ctx, social.PostCreated, id, social.Post{ID: id, Author: author, Visibility: a.Visibility})
 }
 
-// hookGone tells webhooks that a post was deleted. Row is the one that lists it for its
-// author. The deletion of an account is not told post by post.
+// hookGone queues the deletion of a post for webhooks. row is its author post row. Deleting an
+// account does not send an event for each post.
 func (d *derivation) hookGone(ctx context.Context, author, id string, a schema.Audience, row crdt.Row) error {
 	mark, gone := row.Field(schema.FieldGone)
 	if !gone {

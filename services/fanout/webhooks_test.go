@@ -120,7 +120,7 @@ func TestAWebhookOfABackupIsNotToldOfItsMessagesAgain(t *testing.T) {
 		restored := store.FieldValue{ID: schema.FieldWebhookRestored, Value: schema.EncodeTime(time.Now())}
 		w.write(store.Mutation{Key: schema.Webhook(ann.User, news), Op: store.Update, Fields: []store.FieldValue{restored}})
 		w.write(store.Mutation{Key: schema.WebhookListener("news", ann.User, news), Op: store.Put})
-		w.start(newLog(w), true, nil) // when the listener is there before the message has its consequences
+		w.start(newLog(w), true, nil) // the listener exists before the message's consequences are derived
 		wantIDs(t, "what was before", w.sent(ann, news), nil)
 		w.say(ann, "news")
 		wantIDs(t, "what comes later", w.sent(ann, news), []string{"message:news"})

@@ -10,11 +10,11 @@ import (
 	"grapevine/store"
 )
 
-// What a hidden account did is not counted. Its standing, its acts and the rows of schema.Withheld
-// lie in its slot, so whichever of them changes last finds the others.
+// The actions of a hidden account are not counted. Its standing, its actions and its
+// schema.Withheld rows are all in its slot, so whichever changes last sees the others.
 
-// countedActs are the families in an account's slot that have a counted row beside another account
-// or a post.
+// countedActions are the families in an account's slot that have a counted row in the slot of
+// another account or a post.
 var countedActs = []store.Family{
 	schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed,
 	schema.FamilyLiked, schema.FamilyReposted, schema.FamilyVoted, schema.FamilyAuthorPost,
@@ -29,7 +29,7 @@ func otherSide(k store.Key) store.Key {
 	return source
 }
 
-// countedRow returns the row that is counted for an act, and false if there is none.
+// countedRow returns the row that is counted for an action, and false if there is none.
 func countedRow(act store.Key, row crdt.Row) (store.Key, bool) {
 	if act.Family != schema.FamilyAuthorPost {
 		return otherSide(act), slices.Contains(countedActs, act.Family)
@@ -42,14 +42,14 @@ func countedRow(act store.Key, row crdt.Row) (store.Key, bool) {
 	return schema.Reply(parent, schema.Other(act)), err == nil && audience.Visibility.Open()
 }
 
-// withholds reports whether an act is left out of counts. Lists show the likes and follows of a silenced
-// account, but not its replies.
+// withholds reports whether an action is excluded from counts. Lists show the likes and follows of
+// a silenced account, but not its replies.
 func withholds(standing social.Standing, act store.Entry) bool {
 	hidden := standing.Hidden() || standing == social.Silenced && act.Key.Family == schema.FamilyAuthorPost
 	return hidden && act.Row.Exists() && (act.Key.Family != schema.FamilyAuthorPost || !schema.IsGone(act.Row))
 }
 
-// withhold makes the row of schema.Withheld match an act that has changed.
+// withhold makes the schema.Withheld row match an action that has changed.
 func (d *derivation) withhold(ctx context.Context, act store.Entry) error {
 	if !slices.Contains(countedActs, act.Key.Family) {
 		return nil

@@ -19,7 +19,7 @@ import (
 	"grapevine/store"
 )
 
-// world holds the services over one store, for use in a synctest bubble.
+// fixture holds the services over one store, for use in a synctest bubble.
 type world struct {
 	t         *testing.T
 	rows      *servicetest.Store
@@ -199,7 +199,7 @@ func (w *world) start(l *log, leads bool, change func(*fanout.Config)) *node {
 	return n
 }
 
-// bury waits until what records the deletion of posts is removed, too.
+// waitForTombstones waits until the rows that record the deletion of posts are removed too.
 func (w *world) bury() {
 	time.Sleep(3 * time.Second)
 	synctest.Wait()

@@ -22,18 +22,18 @@ type Service struct {
 	Now  func() time.Time
 }
 
-// List returns all filters of who, oldest first, including expired ones.
+// List returns all of the user's filters, oldest first, including expired ones.
 func (s *Service) List(ctx context.Context, who social.Identity) ([]social.ContentFilter, error) {
 	stored, err := s.read(ctx, who)
 	return append([]social.ContentFilter{}, stored.All...), err
 }
 
-// Get returns one of who's filters, or NotFound.
+// Get returns one of the user's filters, or NotFound.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.ContentFilter, error) {
 	return s.Find(ctx, who, func(f social.ContentFilter) bool { return f.ID == id })
 }
 
-// Find returns the first of who's filters that is wanted, or NotFound.
+// Find returns the user's first filter for which wanted returns true, or NotFound.
 func (s *Service) Find(ctx context.Context, who social.Identity, wanted func(social.ContentFilter) bool) (social.ContentFilter, error) {
 	return schema.Confirm(ctx, func(ctx context.Context) (social.ContentFilter, error) {
 		stored, err := s.read(ctx, who)
@@ -44,7 +44,7 @@ func (s *Service) Find(ctx context.Context, who social.Identity, wanted func(soc
 	})
 }
 
-// Create adds a filter. It fails with Conflict if who has too many.
+// Create adds a filter. It fails with Conflict if the user has too many.
 func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewContentFilter) (social.ContentFilter, error) {
 	return s.CreateWith(ctx, who, n.Key, func(f *social.ContentFilter) error {
 		f.Title, f.Contexts, f.Action, f.Keywords, f.Posts = n.Title, n.Contexts, cmp.Or(n.Action, f.Action), n.Keywords, n.Posts
@@ -52,8 +52,8 @@ func (s *Service) Create(ctx context.Context, who social.Identity, n social.NewC
 	})
 }
 
-// CreateWith is Create for the filter that edit makes of an empty one that warns. Key, when not empty, is
-// the Idempotency-Key.
+// CreateWith is like Create, but builds the filter by calling edit on an empty filter that warns.
+// Key, if not empty, is the Idempotency-Key.
 func (s *Service) CreateWith(ctx context.Context, who social.Identity, key string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
 	once := schema.Once{Rows: s.Rows, Now: s.Now, User: who.User, Scope: "filter", Key: key}
 	return schema.Perform(ctx, once, func(ctx context.Context, id string) (social.ContentFilter, error) {
@@ -71,14 +71,14 @@ func (s *Service) CreateWith(ctx context.Context, who social.Identity, key strin
 	})
 }
 
-// Import adds a filter from an export, unless who has one with its title and keywords.
+// Import adds a filter from an export, unless the user has one with the same title and keywords.
 func (s *Service) Import(ctx context.Context, who social.Identity, f social.ContentFilter) error {
 	stored, err := s.latest(ctx, who)
 	if err != nil {
 		return err
 	}
 	var old social.ContentFilter
-	if f.MutedWords { // the words themselves come with the profile
+	if f.MutedWords { // the words themselves are imported with the profile
 		f.ID = schema.MutedWordsFilter(who.User).ID
 		old, _ = find(stored, f.ID)
 		f.Keywords = slices.Concat(old.Keywords, slices.DeleteFunc(f.Keywords, func(k social.FilterKeyword) bool {
@@ -100,13 +100,13 @@ func alike(a, b social.ContentFilter) bool {
 	return a.Title == b.Title && slices.EqualFunc(a.Keywords, b.Keywords, func(x, y social.FilterKeyword) bool { return x.Keyword == y.Keyword })
 }
 
-// Update applies a patch to one of who's filters.
+// Update applies a patch to one of the user's filters.
 func (s *Service) Update(ctx context.Context, who social.Identity, id string, patch social.ContentFilterPatch) (social.ContentFilter, error) {
 	return s.Edit(ctx, who, id, func(f *social.ContentFilter) error { return s.Apply(f, patch) })
 }
 
-// Edit lets edit change one of who's filters, and stores the parts that differ. Keywords and posts
-// that it adds need no id; the result has them in the same order, with ids.
+// Edit calls edit on one of the user's filters, and stores the parts that changed. Added keywords
+// and posts need no id; the result has them in the same order, with ids.
 func (s *Service) Edit(ctx context.Context, who social.Identity, id string, edit func(*social.ContentFilter) error) (social.ContentFilter, error) {
 	stored, err := s.latest(ctx, who)
 	if err != nil {
@@ -127,7 +127,7 @@ func (s *Service) Edit(ctx context.Context, who social.Identity, id string, edit
 // maxExpiry is the longest lifetime of a filter that expires, in seconds: about 60 years.
 const maxExpiry = 2_000_000_000
 
-// Apply changes f, in memory, as a patch says.
+// Apply applies a patch to f in memory.
 func (s *Service) Apply(f *social.ContentFilter, patch social.ContentFilterPatch) error {
 	set(&f.Title, patch.Title)
 	set(&f.Contexts, patch.Contexts)
@@ -152,7 +152,7 @@ func set[T any](field, to *T) {
 	}
 }
 
-// Delete removes one of who's filters.
+// Delete removes one of the user's filters.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	stored, err := s.latest(ctx, who)
 	if err != nil {
@@ -181,8 +181,8 @@ func (s *Service) read(ctx context.Context, who social.Identity) (schema.Filters
 	return schema.ReadFilters(ctx, s.Rows, who.User)
 }
 
-// latest is read before a change. It asks a majority if there is one, since the client's previous
-// change may have gone through another node.
+// latest reads the user's filters before a change. It uses a quorum if one is reachable, since the
+// client's previous change may have gone through another node.
 func (s *Service) latest(ctx context.Context, who social.Identity) (schema.Filters, error) {
 	return schema.Latest(ctx, func(ctx context.Context) (schema.Filters, error) { return s.read(ctx, who) })
 }

@@ -17,7 +17,8 @@ import (
 	"grapevine/store"
 )
 
-// save validates f and writes it in place of old, which is zero for a new filter. Remember may be nil.
+// save validates f and writes it in place of old, which is zero for a new filter. remember may be
+// nil.
 func (s *Service) save(ctx context.Context, who social.Identity, stored schema.Filters, old, f social.ContentFilter, remember schema.Remember) (social.ContentFilter, error) {
 	if err := validate(f); err != nil {
 		return f, err

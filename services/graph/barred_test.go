@@ -115,7 +115,7 @@ func TestABlockStandsWhereTheOtherSideCannotBeTold(t *testing.T) {
 	f.wantAmong(t, "the one who blocks", f.Blocked, a, b)
 }
 
-// elsewhere returns the service of a node that does not own the users' slots.
+// nonOwner returns the service of a node that does not own the users' slots.
 func (f fixture) elsewhere(t *testing.T) *graph.Service {
 	t.Helper()
 	s, err := graph.New(graph.Config{Rows: f.rows, Users: f.users})

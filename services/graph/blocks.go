@@ -10,9 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// Block makes the user of a ref, who must be who, block another. It ends follows,
-// requests and friendship between the two; the user's own rows are removed at once.
-// Repeating it has no effect.
+// Block makes the authenticated user, whom ref must name, block another. It ends follows, requests
+// and friendship between the two; the user's own rows are removed immediately. It is idempotent.
 func (s *Service) Block(ctx context.Context, who social.Identity, ref, other string) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
@@ -33,17 +32,17 @@ func (s *Service) Block(ctx context.Context, who social.Identity, ref, other str
 		return nil
 	}
 	if err == nil {
-		// A new version of the row, so that an Unblock which is still running leaves it.
+		// Write a new version of the row, so that a concurrent Unblock does not remove it.
 		s.tell(ctx, store.Mutation{Key: schema.BlockedBy(id, user), Op: store.Put})
 	}
 	return err
 }
 
-// reverseTimeout bounds how long the reply to a block waits for the reverse index row.
+// reverseTimeout is how long a block waits for its reverse index row to be written.
 const reverseTimeout = time.Second
 
-// tell changes a reverse index row at all reachable owners before the reply, so that after a block neither
-// account sees the other. If it fails, fan-out does it later.
+// writeReverse changes a reverse index row on all reachable owners before the reply, so that after
+// a block neither account sees the other. If it fails, fan-out does it later.
 func (s *Service) tell(ctx context.Context, reverse store.Mutation) {
 	// A separate request, because the reply reports the copies of the block, not of the
 	// reverse index row.
@@ -53,8 +52,8 @@ func (s *Service) tell(ctx context.Context, reverse store.Mutation) {
 	_ = schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: []store.Mutation{reverse}})
 }
 
-// Unblock removes the block of another by the user of a ref, who must be who. It restores
-// nothing that the block ended, and does nothing if there is no block.
+// Unblock removes a block by the authenticated user, whom ref must name. It restores nothing that
+// the block ended, and does nothing if there is no block.
 func (s *Service) Unblock(ctx context.Context, who social.Identity, ref, other string) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
@@ -73,8 +72,8 @@ func (s *Service) Unblock(ctx context.Context, who social.Identity, ref, other s
 	return err
 }
 
-// Mute keeps another's posts from the timelines of the user of a ref, who must be
-// who. The other is not told.
+// Mute hides another account's posts from the timelines of the authenticated user, whom ref must
+// name. The muted account is not notified.
 func (s *Service) Mute(ctx context.Context, who social.Identity, ref, other string) error {
 	return s.setMute(ctx, who, ref, other, store.Put)
 }
@@ -84,7 +83,7 @@ func (s *Service) Unmute(ctx context.Context, who social.Identity, ref, other st
 	return s.setMute(ctx, who, ref, other, store.Remove)
 }
 
-// setMute puts or removes the mute of another by the user of a ref, who must be who.
+// setMute adds or removes a mute by the authenticated user, whom ref must name.
 func (s *Service) setMute(ctx context.Context, who social.Identity, ref, other string, op store.Op) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {

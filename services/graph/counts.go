@@ -11,8 +11,7 @@ import (
 	"grapevine/store"
 )
 
-// MaxCount bounds the counts of followers and of accounts followed: larger numbers are
-// returned as MaxCount.
+// MaxCount caps the follower and following counts: larger numbers are returned as MaxCount.
 const MaxCount = 1_000_000
 
 // counted holds cached counts and the time when they were computed.
@@ -23,7 +22,7 @@ type counted struct {
 	version uint64 // of the rows, if another node owns them
 }
 
-// countedFamilies are those from which counts are made.
+// countedFamilies lists the families that counts are computed from.
 var countedFamilies = []store.Family{schema.FamilyFollowing, schema.FamilyFollower, schema.FamilyAgreed, schema.FamilyAsked, schema.FamilyDiscounted}
 
 const countedBytes = 192
@@ -60,7 +59,7 @@ func (s *Service) Counts(ctx context.Context, user string) (social.RelationCount
 	return c.RelationCounts, nil
 }
 
-// recount drops the cached counts of a user if they are cheap to recompute.
+// invalidateCounts drops the cached counts of a user if they are cheap to recompute.
 func (s *Service) recount(user string) {
 	if c, ok := s.counts.Get(user); !ok || c.cheap() {
 		s.counts.Drop(user)
@@ -94,7 +93,7 @@ func (s *Service) count(ctx context.Context, user string, c *counted) error {
 	return err
 }
 
-// MaxFriendsScanned bounds the rows that are scanned to count friends.
+// MaxFriendsScanned is the maximum number of rows scanned to count friends.
 const MaxFriendsScanned = 10_000
 
 // countFriends scans the accounts that the user follows or the user's followers,

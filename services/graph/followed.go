@@ -17,7 +17,7 @@ type followed struct {
 	many bool
 }
 
-// maxFollowed bounds the follows that are cached per reader.
+// maxFollowed is the maximum number of follows cached per reader.
 const maxFollowed = 2000
 
 func weighFollowed(_ string, f followed) uint32 {
@@ -98,7 +98,7 @@ func (s *Service) allFollowed(ctx context.Context, reader string) (followed, err
 	return f, nil
 }
 
-// askWhetherFollowed looks up only the given authors in the reader's slot.
+// lookUpFollowed looks up only the given authors in the reader's slot.
 func (s *Service) askWhetherFollowed(ctx context.Context, reader string, authors []string) (map[string]bool, error) {
 	keys := make([]store.Key, len(authors))
 	for i, author := range authors {

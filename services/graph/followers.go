@@ -9,16 +9,17 @@ import (
 	"grapevine/store"
 )
 
-// An account decides about its followers by writing to their slots: that is where a read looks
-// whether somebody follows, so the decision holds from the reply on.
+// An account approves or removes followers by writing to their slots. Reads check for a follow
+// there, so the decision takes effect as soon as the request returns.
 
-// FollowRequests lists who asks to follow the user of a ref, who must be who.
+// FollowRequests lists the accounts that have requested to follow the authenticated user, whom ref
+// must name.
 func (s *Service) FollowRequests(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyApplicant}})
 }
 
-// Approve lets another follow the user of a ref, who must be who. It fails with NotFound unless the
-// other asks to, or does.
+// Approve lets another account follow the authenticated user, whom ref must name. It fails with
+// NotFound unless that account has requested to follow or already follows.
 func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other string) error {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
@@ -37,12 +38,14 @@ func (s *Service) Approve(ctx context.Context, who social.Identity, ref, other s
 	return err
 }
 
-// Decline ends another's request to follow the user of a ref, who must be who. The other is not told.
+// Decline rejects a request to follow the authenticated user, whom ref must name. The requester is
+// not notified.
 func (s *Service) Decline(ctx context.Context, who social.Identity, ref, other string) error {
 	return s.turnAway(ctx, who, ref, other, schema.Applied)
 }
 
-// RemoveFollower ends another's follow of the user of a ref, who must be who. The other is not told.
+// RemoveFollower removes a follower of the authenticated user, whom ref must name. The follower is
+// not notified.
 func (s *Service) RemoveFollower(ctx context.Context, who social.Identity, ref, other string) error {
 	return s.turnAway(ctx, who, ref, other, schema.Following)
 }
@@ -55,7 +58,8 @@ func (s *Service) turnAway(ctx context.Context, who social.Identity, ref, other 
 	return s.overrule(ctx, store.Mutation{Key: key(id, who.User), Op: store.Remove})
 }
 
-// overrule removes a row of another account with its reverse index row, and writes further rows of that account.
+// removeOthersRow removes another account's row and its reverse index row, and applies further
+// mutations to that account.
 func (s *Service) overrule(ctx context.Context, removal store.Mutation, further ...store.Mutation) error {
 	if err := s.changeEverywhere(ctx, append(further, removal)...); err != nil {
 		return err

@@ -10,9 +10,9 @@ import (
 	"grapevine/store"
 )
 
-// Befriend requests a friendship from the user of a ref, who must be who, to another, or
-// accepts the other's request, and returns the resulting state. Repeating it has no
-// effect. It returns Forbidden if either blocks the other.
+// Befriend sends a friend request from the authenticated user, whom ref must name, or accepts the
+// other account's request, and returns the resulting state. It is idempotent. It returns Forbidden
+// if either account blocks the other.
 func (s *Service) Befriend(ctx context.Context, who social.Identity, ref, friend string) (social.Friendship, error) {
 	other, err := s.pair(ctx, who, ref, friend, "friend")
 	if err != nil {
@@ -24,7 +24,7 @@ func (s *Service) Befriend(ctx context.Context, who social.Identity, ref, friend
 	}
 	state := social.Requested
 	if rows[1].Exists() {
-		// who may have just ended the friendship that the other agreed to.
+		// The user may have just ended the friendship that the other account agreed to.
 		over, err := s.ending(ctx, who.User, other)
 		if err != nil {
 			return "", err
@@ -46,9 +46,9 @@ func (s *Service) ending(ctx context.Context, user, other string) (bool, error) 
 	return len(acts) > 0, nil
 }
 
-// Unfriend withdraws a request, declines one, or ends a friendship between the user of a
-// ref, who must be who, and another. It does not change follows, and does nothing if
-// there is nothing to end.
+// Unfriend withdraws a request, declines one, or ends a friendship between the authenticated user,
+// whom ref must name, and another account. It does not change follows, and does nothing if there is
+// nothing to end.
 func (s *Service) Unfriend(ctx context.Context, who social.Identity, ref, friend string) error {
 	other, err := s.pair(ctx, who, ref, friend, "other")
 	if err != nil {
@@ -58,8 +58,8 @@ func (s *Service) Unfriend(ctx context.Context, who social.Identity, ref, friend
 	return s.end(ctx, who.User, other, schema.EndsFriendship, own, schema.Agreed(other, who.User))
 }
 
-// end removes the user's own rows that exist. If there is any relation between the two
-// accounts, it also records an ending, by which fan-out removes the other's rows.
+// end removes the user's own rows. If the two accounts have any relation, it also records an
+// ending, which makes fan-out remove the other account's rows.
 func (s *Service) end(ctx context.Context, user, other string, e schema.Ending, own []store.Key, theirs ...store.Key) error {
 	ms, err := s.endings(ctx, user, other, e, own, theirs)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *Service) endings(ctx context.Context, user, other string, e schema.Endi
 	return ms, nil
 }
 
-// Relation returns the relation of the user of a ref, who must be who, to another.
+// Relation returns the relation of the authenticated user, whom ref must name, to another account.
 func (s *Service) Relation(ctx context.Context, who social.Identity, ref, other string) (social.Relation, error) {
 	id, err := s.pair(ctx, who, ref, other, "other")
 	if err != nil {
@@ -107,8 +107,8 @@ func (s *Service) Relation(ctx context.Context, who social.Identity, ref, other 
 	return relationOf(rows), nil
 }
 
-// Relations returns the relations of who to the accounts of the ids, in their order,
-// leaving out those that do not exist.
+// Relations returns the user's relations to the accounts with these ids, in the same order,
+// omitting those that do not exist.
 func (s *Service) Relations(ctx context.Context, who social.Identity, ids []string) ([]social.Related, error) {
 	users, err := s.users.GetMany(ctx, ids)
 	if err != nil || len(users) == 0 {
@@ -129,7 +129,7 @@ func (s *Service) Relations(ctx context.Context, who social.Identity, ids []stri
 	return all, nil
 }
 
-// relating returns the keys of the rows that say how a user relates to another.
+// relationKeys returns the keys of the rows that describe a user's relation to another.
 func relating(user, other string) []store.Key {
 	return []store.Key{
 		schema.Following(user, other), schema.Follower(user, other), schema.Agreed(user, other), schema.Asked(user, other),
@@ -137,7 +137,7 @@ func relating(user, other string) []store.Key {
 	}
 }
 
-// relationOf returns what the rows of relating say.
+// relationOf decodes the rows named by relationKeys.
 func relationOf(rows []crdt.Row) social.Relation {
 	agreed, asked := rows[2].Exists(), rows[3].Exists()
 	return social.Relation{

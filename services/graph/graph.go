@@ -46,7 +46,7 @@ type Config struct {
 	Current func(ctx context.Context, slot store.Slot) bool
 	// Subscriptions, which may be nil, lets the caches answer for other slots too.
 	Subscriptions store.Subscriptions
-	// CacheBytes bounds each of the three caches: of blocks and mutes, of follows, and of
+	// CacheBytes is the size limit of each of the three caches: blocks and mutes, follows, and
 	// counts. 0 means 8 MiB.
 	CacheBytes uint64
 }
@@ -115,9 +115,9 @@ func (s *Service) Invalidate(keys []store.Key) {
 	}
 }
 
-// Follow makes the user of the ref follower, who must be who, follow the user of the ref
-// followee. If that account is locked, it asks to. Repeating it has no effect. It returns
-// Forbidden if either blocks the other.
+// Follow makes the authenticated user, whom the ref follower must name, follow the user that the
+// ref followee names. If that account is locked, it sends a follow request. It is idempotent. It
+// returns Forbidden if either account blocks the other.
 func (s *Service) Follow(ctx context.Context, who social.Identity, follower, followee string) error {
 	other, err := s.pair(ctx, who, follower, followee, "other")
 	if err != nil {
@@ -131,7 +131,7 @@ func (s *Service) Follow(ctx context.Context, who social.Identity, follower, fol
 	if schema.IsSet(account, schema.FieldLocked) && !following.Exists() {
 		return s.agree(ctx, other, schema.Applied(who.User, other), applied.Exists())
 	}
-	if applied.Exists() { // from when it was locked
+	if applied.Exists() { // left over from when the account was locked
 		if err := s.change(ctx, store.Mutation{Key: schema.Applied(who.User, other), Op: store.Remove}); err != nil {
 			return err
 		}
@@ -162,8 +162,8 @@ func (s *Service) agree(ctx context.Context, other string, k store.Key, exists b
 	return err
 }
 
-// Unfollow removes the follow from the user of the ref follower, who must be who, to the
-// user of the ref followee, or the request for it. It does nothing if there is none.
+// Unfollow removes the follow or follow request from the authenticated user, whom the ref follower
+// must name, to the user that the ref followee names. It does nothing if there is none.
 func (s *Service) Unfollow(ctx context.Context, who social.Identity, follower, followee string) error {
 	other, err := s.pair(ctx, who, follower, followee, "other")
 	if err != nil {
@@ -188,7 +188,8 @@ func (s *Service) change(ctx context.Context, ms ...store.Mutation) error {
 	return nil
 }
 
-// changeEverywhere is change for rows that decide who sees whom. It returns once no node serves the old ones.
+// changeEverywhere is like change, for rows that control visibility. It returns once no node serves
+// the old rows.
 func (s *Service) changeEverywhere(ctx context.Context, ms ...store.Mutation) error {
 	if err := schema.WriteEverywhere(ctx, s.rows, store.Write{Serial: true, Mutations: ms}); err != nil {
 		return fmt.Errorf("write relation %s: %w", ms[0].Key.Sort, err)
@@ -205,15 +206,16 @@ func (s *Service) between(ctx context.Context, keys ...store.Key) ([]crdt.Row, e
 	return rows, nil
 }
 
-// unlessBlocked reads rows for an act of a user towards another. If either blocks the other, it
-// returns Forbidden, which does not reveal who does.
+// unlessBlocked reads rows for an action by one user towards another. If either blocks the other,
+// it returns Forbidden, without revealing which of them does.
 func (s *Service) unlessBlocked(ctx context.Context, act, user, other string, keys ...store.Key) ([]crdt.Row, error) {
 	rows, err := s.between(ctx, append([]store.Key{schema.Block(user, other), schema.Block(other, user), schema.BlockedBy(user, other)}, keys...)...)
 	if err != nil {
 		return nil, err
 	}
 	blocked := rows[0].Exists() || rows[1].Exists()
-	// A new block reaches all copies of its reverse index row first; a lifted one leaves them last.
+	// A new block is written to all copies of its reverse index row first, and an unblock removes
+	// these last.
 	if !blocked && rows[2].Exists() {
 		block, err := schema.Surely(ctx, s.rows, schema.Block(other, user))
 		if err != nil {
@@ -227,7 +229,7 @@ func (s *Service) unlessBlocked(ctx context.Context, act, user, other string, ke
 	return rows[3:], nil
 }
 
-// own returns the id of the user that ref names, which must be who.
+// own returns the id of the user that ref names, which must be the authenticated user.
 func (s *Service) own(ctx context.Context, who social.Identity, ref string) (string, error) {
 	if who.Anonymous() {
 		return "", social.Errorf(social.Unauthenticated, "log in first")
@@ -245,8 +247,8 @@ func (s *Service) own(ctx context.Context, who social.Identity, ref string) (str
 	return id, nil
 }
 
-// pair checks that ref names who, and returns the id of the user that other names. field
-// is the request field of other, for errors.
+// pair checks that ref names the authenticated user, and returns the id of the user that other
+// names. field is the request field of other, for errors.
 func (s *Service) pair(ctx context.Context, who social.Identity, ref, other, field string) (string, error) {
 	if _, err := s.own(ctx, who, ref); err != nil {
 		return "", err

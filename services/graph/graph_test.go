@@ -15,7 +15,7 @@ import (
 	"grapevine/store"
 )
 
-// directory knows some users by id and by @id.
+// directory resolves a fixed set of users by id and by @id.
 type directory map[string]social.User
 
 func (d directory) Resolve(_ context.Context, ref string) (string, error) {

@@ -35,7 +35,7 @@ type hiddenSet struct {
 	many bool
 }
 
-// maxHidden bounds the rows of each family that are cached per reader. Few readers have
+// maxHidden is the maximum number of rows per family that are cached for a reader. Few readers have
 // more, but one may be blocked by thousands.
 const maxHidden = 500
 
@@ -64,9 +64,9 @@ func (s *Service) Muted(ctx context.Context, reader string, authors []string) (m
 	return s.named(ctx, reader, authors, mutes)
 }
 
-// Hidden returns the accounts hidden from the reader by a block in either direction and, if
-// muted is set, those that they mute. It returns none if there are very many: ask Blocked and
-// Muted for single ones.
+// Hidden returns the accounts hidden from the reader by a block in either direction and, if muted
+// is set, those that the reader mutes. It returns none if there are very many: use Blocked and
+// Muted to check individual accounts.
 func (s *Service) Hidden(ctx context.Context, reader string, muted bool) ([]string, error) {
 	if reader == "" {
 		return nil, nil
@@ -82,8 +82,8 @@ func (s *Service) Hidden(ctx context.Context, reader string, muted bool) ([]stri
 	return slices.Sorted(maps.Keys(ids)), nil
 }
 
-// hidden returns all accounts that are hidden from a reader, from the cache if this node is
-// told of changes.
+// hidden returns all accounts that are hidden from a reader, from the cache if this node receives
+// invalidations for them.
 func (s *Service) hidden(ctx context.Context, reader string) (hiddenSet, error) {
 	if !s.caches(ctx, reader) {
 		return s.allHidden(ctx, reader)
@@ -145,7 +145,7 @@ func (s *Service) allHidden(ctx context.Context, reader string) (hiddenSet, erro
 	return b, nil
 }
 
-// askFor looks up only the given authors in the reader's slot.
+// lookUpHidden looks up only the given authors in the reader's slot.
 func (s *Service) askFor(ctx context.Context, reader string, authors []string, k kind) (map[string]bool, error) {
 	var keys []store.Key
 	for _, author := range authors {

@@ -14,30 +14,30 @@ import (
 // All lists are ordered by the age of the accounts in them, oldest first unless the cut
 // asks otherwise.
 
-// Following lists the accounts that the user of a ref follows.
+// Following lists the accounts followed by the user that ref names.
 func (s *Service) Following(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.of(ctx, ref, cut, relation{families: []store.Family{schema.FamilyFollowing}})
 }
 
-// Followers lists the followers of the user of a ref.
+// Followers lists the followers of the user that ref names.
 func (s *Service) Followers(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.of(ctx, ref, cut, relation{families: []store.Family{schema.FamilyFollower}})
 }
 
-// Friends lists the friends of the user of a ref, each once: mutual follows and mutual
+// Friends lists the friends of the user that ref names, each once: mutual follows and mutual
 // agreements.
 func (s *Service) Friends(ctx context.Context, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.of(ctx, ref, cut, friends)
 }
 
-// Agreed lists the accounts with which the user of a ref, who must be who, has agreed to
-// be friends: actual friends and open requests.
+// Agreed lists the accounts with which the authenticated user, whom ref must name, has agreed to be
+// friends: actual friends and open requests.
 func (s *Service) Agreed(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyAgreed}})
 }
 
-// Requests lists the open friend requests that the user of a ref, who must be who, has
-// received or sent.
+// Requests lists the open friend requests received or sent by the authenticated user, whom ref must
+// name.
 func (s *Service) Requests(ctx context.Context, who social.Identity, ref string, d social.RequestDirection, cut social.PageRequest) (social.Page[social.User], error) {
 	switch d {
 	case social.Incoming:
@@ -48,18 +48,18 @@ func (s *Service) Requests(ctx context.Context, who social.Identity, ref string,
 	return social.Page[social.User]{}, social.InvalidField("direction", "must be in or out")
 }
 
-// Blocks lists the accounts that the user of a ref, who must be who, blocks.
+// Blocks lists the accounts blocked by the authenticated user, whom ref must name.
 func (s *Service) Blocks(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyBlock}})
 }
 
-// Mutes lists the accounts that the user of a ref, who must be who, mutes.
+// Mutes lists the accounts muted by the authenticated user, whom ref must name.
 func (s *Service) Mutes(ctx context.Context, who social.Identity, ref string, cut social.PageRequest) (social.Page[social.User], error) {
 	return s.private(ctx, who, ref, cut, relation{families: []store.Family{schema.FamilyMute}})
 }
 
-// Mutuals lists the accounts that follow both the user of a ref and another. It scans the
-// followers of the one with fewer.
+// Mutuals lists the accounts that follow both of two users. It scans the followers of the user who
+// has fewer.
 func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	none := social.Page[social.User]{Items: []social.User{}}
 	if _, err := schema.Verify(cut); err != nil {
@@ -88,8 +88,8 @@ func (s *Service) Mutuals(ctx context.Context, ref, other string, cut social.Pag
 	})
 }
 
-// Familiar lists the accounts that who follows and that follow another user, given by id. It
-// is empty if that user blocks who.
+// Familiar lists the accounts that the authenticated user follows and that follow another user,
+// given by id. It is empty if that user blocks the authenticated user.
 func (s *Service) Familiar(ctx context.Context, who social.Identity, other string, cut social.PageRequest) (social.Page[social.User], error) {
 	if blocked, err := s.isBlockedBy(ctx, who.User, other); err != nil || blocked {
 		return social.Page[social.User]{Items: []social.User{}}, err
@@ -101,9 +101,9 @@ func (s *Service) Familiar(ctx context.Context, who social.Identity, other strin
 	})
 }
 
-// relation selects accounts that are related to a user. Candidates come from the user's
-// rows of some families. holds decides about each from further rows of the same slot,
-// whose keys asks returns.
+// relation selects accounts that are related to a user. Candidates come from the user's rows in
+// some families. For each candidate, keys names further rows in the same slot, and holds decides
+// from these rows.
 type relation struct {
 	families []store.Family
 	asks     []func(user, other string) store.Key
@@ -128,7 +128,7 @@ func lacking(f store.Family, answer func(user, other string) store.Key) relation
 	}
 }
 
-// of lists a relation of the user of a ref.
+// of lists a relation of the user that ref names.
 func (s *Service) of(ctx context.Context, ref string, cut social.PageRequest, r relation) (social.Page[social.User], error) {
 	if _, err := schema.Verify(cut); err != nil {
 		return social.Page[social.User]{}, err

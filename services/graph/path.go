@@ -14,20 +14,20 @@ import (
 	"grapevine/store"
 )
 
-// MaxPathEdges bounds the follows examined from each end of a path, and pathAtOnce the
-// accounts whose follows are read concurrently.
+// MaxPathEdges is the maximum number of follows examined from each end of a path, and pathAtOnce
+// the number of accounts whose follows are read concurrently.
 const (
 	MaxPathEdges = 200_000
 	pathAtOnce   = 16
 	pathPage     = 1000
-	pathDetours  = 4 // searches for one path
+	pathDetours  = 4 // maximum searches for one path
 )
 
-// Path returns a shortest chain of follows from the user of a ref to another, both
-// included: each follows the next. It searches breadth first from both ends, up to
-// social.MaxPathSteps follows. An end with more than MaxPathEdges follows to examine is
-// abandoned, and the search continues from the other one alone. So a path that is found
-// is always a shortest one, and NotFound means that there is none within these limits.
+// Path returns a shortest chain of follows from one user to another, both included: each follows
+// the next. It searches breadth first from both ends, up to social.MaxPathSteps follows. An end
+// with more than MaxPathEdges follows to examine is abandoned, and the search continues from the
+// other end. So a path that is found is always a shortest one, and NotFound means that there is
+// none within these limits.
 func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, error) {
 	from, err := s.users.Resolve(ctx, ref)
 	if err != nil {
@@ -59,13 +59,13 @@ func (s *Service) Path(ctx context.Context, ref, other string) ([]social.User, e
 		"no path of at most %d follows was found after examining up to %d follows from each end", social.MaxPathSteps, MaxPathEdges)
 }
 
-// reach is the state of the search from one end.
+// searchEnd is the state of the search from one end.
 type reach struct {
 	family   store.Family
 	came     map[string]string // account reached → the one before it
 	frontier []string          // the accounts reached in the last step
 	avoided  map[string]bool
-	edges    atomic.Int64 // looked at
+	edges    atomic.Int64 // follows examined
 	stuck    bool         // nothing is left to search, or too much
 }
 

@@ -128,7 +128,7 @@ func TestSuggestionsAreFriendsOfFriendsMostInCommonFirst(t *testing.T) {
 		for _, own := range []bool{true, false} {
 			viewer := as(user)
 			if !own {
-				viewer, hidden = as(f.ids[30]), nil // who must not learn of blocks
+				viewer, hidden = as(f.ids[30]), nil // this viewer must not learn of blocks
 			}
 			for _, limit := range []int{1, 7, 100} {
 				got := []string{}

@@ -41,10 +41,10 @@ func (c candidate) before(o candidate) int {
 	return cmp.Compare(c.id, o.id)
 }
 
-// Suggestions lists accounts that the user of a ref does not follow but that accounts
-// followed by the user do, those with the most such followers first, and no silenced ones. Accounts that the
-// user blocks, is blocked by or mutes are left out only if the viewer is the user, since
-// others must not learn of them.
+// Suggestions lists accounts that the user named by ref does not follow, but that the user's
+// followees do. Those with the most such followers come first, and silenced accounts are omitted.
+// Accounts that the user blocks, is blocked by or mutes are omitted only if the viewer is the user,
+// since others must not learn of them.
 func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref string, cut social.PageRequest) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
 	after, err := parseRank(cut.Cursor)
@@ -73,8 +73,8 @@ func (s *Service) Suggestions(ctx context.Context, viewer social.Identity, ref s
 	return s.fill(ctx, user, viewer.User == user, ranked, cut.Limit)
 }
 
-// fill returns a page of the first candidates that can be shown. It has a next only if another can
-// be, which would otherwise reveal a hidden account.
+// fill returns a page of the first candidates that can be shown. It sets a next cursor only if
+// another candidate can be shown, since the cursor would otherwise reveal a hidden account.
 func (s *Service) fill(ctx context.Context, user string, own bool, ranked []candidate, limit int) (social.Page[social.Suggestion], error) {
 	page := social.Page[social.Suggestion]{Items: []social.Suggestion{}}
 	var last candidate
@@ -156,7 +156,7 @@ func (s *Service) rank(ctx context.Context, user string, own bool) ([]candidate,
 	if err != nil {
 		return nil, err
 	}
-	shown, err := s.users.GetMany(ctx, followees) // without suspended accounts, whose follows count for nothing
+	shown, err := s.users.GetMany(ctx, followees) // omits suspended accounts, whose follows do not count
 	if err != nil {
 		return nil, err
 	}
@@ -231,7 +231,7 @@ func (s *Service) neighbours(ctx context.Context, family store.Family, user stri
 	return schema.Others(entries), nil
 }
 
-// cursor encodes a candidate's place in the order.
+// cursor encodes a candidate's position in the ranking.
 func (c candidate) cursor() string { return strconv.Itoa(c.count) + "-" + c.id }
 
 // parseRank decodes a cursor. An empty one yields the zero candidate.

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// A count is kept for minAge, plus agePerRow for each account and post that it found, up to
-	// maxAge. So the time spent on counting stays small however large the community is.
+	// A count is cached for minAge, plus agePerRow for each account and post that it found, up to
+	// maxAge. This keeps the time spent on counting small however large the community is.
 	minAge    = time.Second
 	agePerRow = 20 * time.Millisecond
 	maxAge    = 6 * time.Hour
 
-	censusWait     = time.Second // of a request for a new count
+	censusWait     = time.Second // how long a request waits for a new count
 	censusAttempts = 5           // while some partitions are still being counted
 )
 
-// Totals are the figures of a community that anyone may know.
+// Totals holds a community's public statistics.
 type Totals struct {
 	Users  int    // without suspended accounts and those that await approval
 	Posts  int    // public and unlisted, without reposts
@@ -33,10 +33,10 @@ type Week struct {
 	Posts, Active, SignUps int
 }
 
-// Census caches Totals, and counts again only when somebody asks. It is safe for concurrent use.
+// Census caches Totals, and recounts only on demand. It is safe for concurrent use.
 type Census struct {
 	service *Service
-	wanted  chan struct{} // of one
+	wanted  chan struct{} // capacity 1
 
 	mu      sync.Mutex
 	totals  Totals
@@ -44,7 +44,7 @@ type Census struct {
 	counted chan struct{} // closed when the next count ends
 }
 
-// NewCensus returns a census, which counts while Run does.
+// NewCensus returns a Census. It counts only while Run is running.
 func NewCensus(s *Service) *Census {
 	return &Census{service: s, wanted: make(chan struct{}, 1), counted: make(chan struct{})}
 }
@@ -87,7 +87,7 @@ func (c *Census) Run(ctx context.Context) {
 		if fresh {
 			continue
 		}
-		// An incomplete count is better than none, but not better than a larger, older one.
+		// Use an incomplete count unless the previous one was larger.
 		if next, complete := c.count(ctx); complete || next.Users > totals.Users {
 			totals = next
 		}

@@ -13,7 +13,7 @@ import (
 // pageRows is how many rows are read at once.
 const pageRows = 500
 
-// counting is the state of counting one partition.
+// partitionCounter is the state of counting one partition.
 type counting struct {
 	*Counter
 	ctx     context.Context
@@ -22,7 +22,7 @@ type counting struct {
 	resumed time.Time // when it last paused
 }
 
-// count counts a partition, slot by slot: all that an account does lies in its slot.
+// count counts a partition slot by slot, since all of an account's activity is stored in its slot.
 func (c *Counter) count(ctx context.Context, p store.Partition, s span) (*figures, error) {
 	n := &counting{Counter: c, ctx: ctx, span: s, sum: newFigures(s), resumed: time.Now()}
 	slots, err := n.accounts(p)
@@ -38,8 +38,8 @@ func (c *Counter) count(ctx context.Context, p store.Partition, s span) (*figure
 	return n.sum, nil
 }
 
-// accounts returns the slots of a partition that have accounts, with those which signed up within
-// the span.
+// accounts returns the slots of a partition that have accounts, each with the accounts that signed
+// up within the span.
 func (n *counting) accounts(p store.Partition) (map[store.Slot][]string, error) {
 	slots := map[store.Slot][]string{}
 	for after := ""; ; {
@@ -68,10 +68,10 @@ func (n *counting) accounts(p store.Partition) (map[store.Slot][]string, error) 
 	}
 }
 
-// activity has the periods and weeks in which an account was active, as bits.
+// activity holds bitmaps of the periods and weeks in which an account was active.
 type activity struct{ periods, weeks uint64 }
 
-// slot counts what the accounts of a slot did.
+// slot counts the activity of the accounts in a slot.
 func (n *counting) slot(slot store.Slot, newcomers []string) error {
 	active := map[string]activity{}
 	act := func(user string, t time.Time) (period int) {
@@ -124,7 +124,7 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 		}
 		err = n.each(store.Range{Slot: slot, Family: family}, func(e store.Entry) error {
 			since, known := schema.Since(e.Row)
-			if known { // an import is no activity of the account
+			if known { // an import does not count as activity
 				act(schema.Account(e.Key), since)
 			}
 			if i := at(n.span.periods, since); i >= 0 {
@@ -137,7 +137,7 @@ func (n *counting) slot(slot store.Slot, newcomers []string) error {
 	return err
 }
 
-// note counts the use of a hashtag or a language by an author.
+// countUse counts an author's use of a hashtag or a language.
 func note(uses map[string]use, seen map[[2]string]bool, name, author string) {
 	u := uses[name]
 	u.Posts++
@@ -148,7 +148,7 @@ func note(uses map[string]use, seen map[[2]string]bool, name, author string) {
 	uses[name] = u
 }
 
-// fold adds the accounts of a slot to the numbers of accounts.
+// addAccounts adds the accounts of a slot to the account totals.
 func (n *counting) fold(active map[string]activity, newcomers []string) {
 	for _, a := range active {
 		if a.periods>>(len(n.sum.Periods)-recentPeriods) != 0 {
@@ -189,10 +189,10 @@ func (n *counting) each(r store.Range, visit func(store.Entry) error) error {
 	}
 }
 
-// workTime is how long counting goes on without a pause.
+// workTime is how long counting runs between pauses.
 const workTime = 10 * time.Millisecond
 
-// rest pauses for as long as counting took since the last pause, so that clients come first.
+// throttle sleeps for as long as counting has run since the last pause, to give clients priority.
 func (n *counting) rest() error {
 	took := time.Since(n.resumed)
 	if took < workTime {

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// reuse is for how many times as long as counting took its figures are good, though rows
-	// change: a node spends no more than a tenth of its time on counting.
+	// reuseFactor is how long figures are reused after rows change, as a multiple of the time that
+	// counting took. So a node spends at most a tenth of its time on counting.
 	reuse = 10
-	// queueLength bounds the partitions that wait to be counted.
+	// queueLength is the maximum number of partitions waiting to be counted.
 	queueLength = 4096
 )
 
 // Config configures a Counter. All fields but Logger are required.
 type Config struct {
 	Rows store.Rows
-	// Users returns accounts of a partition from this node's data, in the order of their ids: up to
-	// limit of those after an id. It fails with store.ErrUnavailable when the node does not serve
+	// Users returns up to limit accounts of a partition from this node's data, in id order,
+	// starting after the given id. It fails with store.ErrUnavailable if the node does not serve
 	// the partition.
 	Users func(p store.Partition, after string, limit int) ([]store.Entry, error)
 	// Serves reports whether this node owns a partition and has caught up with it.
@@ -41,16 +41,16 @@ type Counter struct {
 	queue chan *task
 
 	mu    sync.Mutex
-	tasks map[subject]*task // the latest of each
+	tasks map[subject]*task // the latest task for each subject
 }
 
-// subject is what is counted: a partition, by day, week or month.
+// subject identifies a count: a partition, by day, week or month.
 type subject struct {
 	partition store.Partition
 	by        string
 }
 
-// task is the counting of a partition, and then its figures.
+// task is a count of one partition and, once it is done, its result.
 type task struct {
 	subject
 	span    span
@@ -63,7 +63,7 @@ type task struct {
 	took    time.Duration
 }
 
-// NewCounter returns a counter, which counts while Run does.
+// NewCounter returns a Counter. It counts only while Run is running.
 func NewCounter(cfg Config) *Counter {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -71,7 +71,7 @@ func NewCounter(cfg Config) *Counter {
 	return &Counter{cfg: cfg, queue: make(chan *task, queueLength), tasks: map[subject]*task{}}
 }
 
-// Run counts what is asked for, one partition after another, until ctx ends.
+// Run counts the requested partitions one at a time, until ctx ends.
 func (c *Counter) Run(ctx context.Context) {
 	for {
 		select {
@@ -93,8 +93,8 @@ func (c *Counter) Run(ctx context.Context) {
 	}
 }
 
-// Answer answers an encoded request from a node. It waits for partitions that are being counted,
-// but not for long.
+// Answer handles an encoded request from a node. It waits briefly for partitions that are being
+// counted.
 func (c *Counter) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
 	var r request
 	if err := bounded.Unmarshal(encoded, &r); err != nil {
@@ -143,8 +143,8 @@ func (c *Counter) Answer(ctx context.Context, encoded []byte) ([]byte, error) {
 	return cbor.Marshal(a)
 }
 
-// task returns the counting of a partition: a former one whose figures are still good, or one that
-// is under way.
+// task returns the task for a partition: a finished one whose figures are still valid, or one in
+// progress.
 func (c *Counter) task(what subject, over span, version uint64) *task {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -155,12 +155,12 @@ func (c *Counter) task(what subject, over span, version uint64) *task {
 	select {
 	case c.queue <- t:
 		c.tasks[what] = t
-	default: // it is asked for again
+	default: // a later request queues it again
 	}
 	return t
 }
 
-// good reports whether a task need not be done again.
+// valid reports whether a task can be reused.
 func (t *task) good(version uint64) bool {
 	select {
 	case <-t.done:

@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	// These bound the hashtags, of which the most used ones are kept: in the figures of a partition,
-	// in the answer of a node, and in a reply.
+	// The maximum numbers of hashtags in a partition's figures, in a node's answer and in an API
+	// response. The most used ones are kept.
 	maxTags     = 300
 	maxAnswered = 3000
 	maxShown    = 20
 )
 
-// figures are those of some partitions. Everything of an account lies in one partition, so that
-// figures of partitions add up, numbers of accounts too.
+// figures holds the statistics of some partitions. All of an account's data is in one partition, so
+// the figures of partitions can be summed, including the numbers of accounts.
 type figures struct {
 	Periods   []counts       `cbor:"1,keyasint"`
-	Weeks     [][]int        `cbor:"2,keyasint"` // newcomers, then how many of them were active in this week and the next ones
+	Weeks     [][]int        `cbor:"2,keyasint"` // sign-ups, then how many of them were active in this week and in each later one
 	Tags      map[string]use `cbor:"3,keyasint"`
 	Languages map[string]use `cbor:"4,keyasint"`
 	Open      openCounts     `cbor:"5,keyasint"`
@@ -30,7 +30,7 @@ type figures struct {
 
 // openCounts are the figures that anyone may know.
 type openCounts struct {
-	Users    int               `cbor:"1,keyasint,omitempty"` // that are not hidden
+	Users    int               `cbor:"1,keyasint,omitempty"` // excluding hidden accounts
 	Posts    int               `cbor:"2,keyasint,omitempty"` // public and unlisted, of all time
 	Active   int               `cbor:"3,keyasint,omitempty"` // in the last recentPeriods
 	ByPeriod [maxPeriods]int32 `cbor:"4,keyasint"`           // of Posts
@@ -41,7 +41,7 @@ const (
 	recentPeriods = 4
 )
 
-// counts are those of a period.
+// counts holds the figures of one period.
 type counts struct {
 	_       struct{} `cbor:",toarray"`
 	SignUps int
@@ -52,7 +52,7 @@ type counts struct {
 	Likes   int
 }
 
-// use is that of a hashtag or a language.
+// use is the usage of a hashtag or a language.
 type use struct {
 	_       struct{} `cbor:",toarray"`
 	Posts   int
@@ -67,7 +67,7 @@ func newFigures(s span) *figures {
 	return f
 }
 
-// fits reports whether figures are of a span.
+// fits reports whether the figures match a span.
 func (f *figures) fits(s span) bool {
 	if len(f.Periods) != len(s.periods) || len(f.Weeks) != len(s.weeks) {
 		return false
@@ -107,7 +107,7 @@ func addUses(to, from map[string]use) {
 	}
 }
 
-// busiest returns the names that most accounts used, up to a limit.
+// busiest returns up to limit names that were used by the most accounts.
 func busiest(uses map[string]use, limit int) []string {
 	names := slices.SortedFunc(maps.Keys(uses), func(a, b string) int {
 		return cmp.Or(uses[b].Authors-uses[a].Authors, uses[b].Posts-uses[a].Posts, strings.Compare(a, b))
@@ -115,7 +115,7 @@ func busiest(uses map[string]use, limit int) []string {
 	return names[:min(len(names), limit)]
 }
 
-// trim keeps the hashtags that most accounts used.
+// trim keeps only the hashtags that were used by the most accounts.
 func (f *figures) trim(most int) {
 	if len(f.Tags) <= most {
 		return
@@ -127,7 +127,7 @@ func (f *figures) trim(most int) {
 	f.Tags = kept
 }
 
-// shown returns figures as a reply has them.
+// render converts the figures to their API form.
 func (f *figures) shown(s span) social.Insights {
 	out := social.Insights{By: s.by, Periods: []social.Period{}, Retention: []social.Newcomers{}, Tags: []social.TagUse{}, Languages: []social.LanguageUse{}}
 	for i, n := range f.Periods {

@@ -1,14 +1,13 @@
-// Package insights counts what a community does, day by day, week by week or month by month. Each
-// node counts the partitions that it serves (Counter), and a request adds up the figures of all
-// (Service).
+// Package insights counts a community's activity by day, week or month. Each node counts the
+// partitions that it serves (Counter), and a request sums the figures of all partitions (Service).
 //
-// Everything of an account lies in one slot. So an account is active in one partition alone, and
-// numbers of accounts can be added without a sketch. Of hashtags, each partition reports those
-// that most of its accounts use.
+// All of an account's data is in one slot. So an account is active in only one partition, and
+// numbers of accounts can be summed without a sketch. Each partition reports only the hashtags that
+// are used by the most accounts.
 //
-// Counting reads all that accounts did, with a pause for each piece of work, and may take longer
-// than a request. A node goes on counting after the request, and remembers the figures of a
-// partition: while its rows do not change, and otherwise for ten times as long as counting took.
+// Counting reads all account activity, pauses regularly, and may take longer than a request. A node
+// continues counting after the request ends, and caches a partition's figures until its rows
+// change, but at least for ten times as long as counting took.
 package insights
 
 import (
@@ -24,14 +23,14 @@ import (
 	"grapevine/store"
 )
 
-// patience bounds how long a request waits for a node that counts.
+// maxWait is how long a request waits for a node that is counting.
 const patience = 4 * time.Second
 
 // request asks a node for the figures of some partitions.
 type request struct {
 	Partitions []store.Partition `cbor:"1,keyasint"`
 	By         string            `cbor:"2,keyasint"`
-	Now        int64             `cbor:"3,keyasint"` // of the asking node, in milliseconds since 1970
+	Now        int64             `cbor:"3,keyasint"` // the requesting node's time, in Unix milliseconds
 }
 
 // answer holds the figures of the requested partitions except those that the node does not serve,
@@ -67,8 +66,8 @@ type Service struct {
 // New returns the service. Now is the wall clock.
 func New(nodes Nodes, now func() time.Time) *Service { return &Service{nodes, now} }
 
-// Insights returns the figures by day, week or month, and of how many partitions they are. Those
-// that are missing are still being counted, or no owner of them can be reached.
+// Insights returns the figures by day, week or month, and how many partitions they cover. Missing
+// partitions are still being counted or have no reachable owner.
 func (s *Service) Insights(ctx context.Context, by string) (social.Insights, store.Coverage, error) {
 	now := s.now()
 	over := spanOf(by, now)

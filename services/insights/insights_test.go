@@ -108,15 +108,15 @@ func (w *world) Ask(ctx context.Context, node string, request []byte) ([]byte, e
 	return w.nodes[node[0]-'0'].Answer(ctx, request)
 }
 
-// act is something that an account did.
+// action is something that an account did.
 type act struct {
-	who, kind string // as social.Period calls it
+	who, kind string // kind is named as in social.Period
 	at        time.Time
 	reply     bool
 	tag, lang string
 }
 
-// diary is the plain program: it has seen all acts, and goes through them for each figure.
+// reference is a naive implementation: it records all actions and scans them for each figure.
 type diary struct{ acts []act }
 
 // days, weeks and months name a period by its first day.
@@ -129,7 +129,7 @@ func week(t time.Time) string {
 	return day(t)
 }
 
-// count returns how many acts there are that match, and by how many accounts.
+// count returns the number of matching actions, and of distinct accounts that did them.
 func (d *diary) count(match func(act) bool) (acts, accounts int) {
 	who := map[string]bool{}
 	for _, a := range d.acts {
@@ -207,7 +207,7 @@ func TestFiguresAreThoseOfAPlainProgramThatSawAllActs(t *testing.T) {
 	})
 }
 
-// live lets people act at random, and returns who did what that stands.
+// randomActivity performs random actions, and returns those that were not undone.
 func (w *world) live(random *rand.Rand, span time.Duration) *diary {
 	w.t.Helper()
 	d, ctx := &diary{}, w.t.Context()
@@ -236,7 +236,7 @@ func (w *world) live(random *rand.Rand, span time.Duration) *diary {
 			}
 			p, err := w.posts.Create(ctx, who, n)
 			w.must(err)
-			if random.IntN(6) == 0 { // what is deleted counts no more
+			if random.IntN(6) == 0 { // deleted data no longer counts
 				w.must(w.posts.Delete(ctx, who, p.ID))
 				continue
 			}

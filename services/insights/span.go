@@ -50,7 +50,7 @@ func (s span) same(o span) bool {
 	return s.first().Equal(o.first()) && s.weeks[len(s.weeks)-1].Equal(o.weeks[len(o.weeks)-1])
 }
 
-// at returns the index of the period, or week, in which a time lies, -1 before the first.
+// at returns the index of the period or week that contains a time, -1 if it is before the first.
 func at(starts []time.Time, t time.Time) int {
 	return sort.Search(len(starts), func(i int) bool { return starts[i].After(t) }) - 1
 }

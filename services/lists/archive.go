@@ -8,8 +8,8 @@ import (
 	"grapevine/store"
 )
 
-// Import makes a list for who from one in an archive. Made is false if the list was there
-// before, so that an import can be repeated.
+// Import creates a list for the user from one in an archive. made is false if the list already
+// existed, so an import can be repeated.
 func (s *Service) Import(ctx context.Context, who social.Identity, l social.List) (made bool, err error) {
 	if err := s.check(who, l.Title); err != nil {
 		return false, err
@@ -22,13 +22,13 @@ func (s *Service) Import(ctx context.Context, who social.Identity, l social.List
 	}
 	_, err = s.make(ctx, who, derived(who, l.ID), l.Title, func(context.Context, *store.Write, string) error { return nil })
 	if errors.Is(err, store.ErrExists) {
-		return false, nil // another import was a moment faster
+		return false, nil // a concurrent import created it
 	}
 	return err == nil, err
 }
 
-// Imported returns the id of who's list to which an archive refers: that list itself, or
-// the one that Import made from it.
+// Imported returns the id of the user's list that an archive refers to: the original list, or the
+// one that Import created from it.
 func (s *Service) Imported(ctx context.Context, who social.Identity, id string) (string, error) {
 	if _, isID := social.SlotOf(id); !isID {
 		return "", noList(id)

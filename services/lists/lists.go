@@ -1,6 +1,5 @@
-// Package lists manages the lists of accounts that users keep. Each list has a timeline,
-// which services/timeline makes. A list and its members lie in its owner's slot, and are
-// visible only to the owner.
+// Package lists manages users' lists of accounts. Each list has a timeline, which services/timeline
+// builds. A list and its members are stored in its owner's slot, and are visible only to the owner.
 package lists
 
 import (
@@ -28,12 +27,11 @@ type Directory interface {
 
 // Relations reports which accounts are hidden from a user.
 type Relations interface {
-	// Blocked returns those of the users who are hidden from the reader because one of the
-	// two blocks the other.
+	// Blocked returns the users that are hidden from the reader by a block in either direction.
 	Blocked(ctx context.Context, reader string, users []string) (map[string]bool, error)
 }
 
-// Config is what the service needs. All but Now is required.
+// Config holds the dependencies of a Service. All but Now are required.
 type Config struct {
 	Rows      store.Rows
 	Users     Directory
@@ -53,8 +51,8 @@ func New(cfg Config) *Service {
 	return &Service{cfg}
 }
 
-// Create makes a list for who, or returns the one that an earlier request with the same
-// key made. It fails with Conflict if who has social.MaxLists.
+// Create creates a list for the user, or returns the one created by an earlier request with the
+// same key. It fails with Conflict if the user already has social.MaxLists lists.
 func (s *Service) Create(ctx context.Context, who social.Identity, in social.NewList) (social.List, error) {
 	if err := s.check(who, in.Title); err != nil {
 		return social.List{}, err
@@ -86,7 +84,7 @@ func (s *Service) make(ctx context.Context, who social.Identity, id, title strin
 	return l, nil
 }
 
-// Get returns one of who's lists, or NotFound.
+// Get returns one of the user's lists, or NotFound.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.List, error) {
 	if who.Anonymous() {
 		return social.List{}, anonymous()
@@ -103,7 +101,7 @@ func (s *Service) Get(ctx context.Context, who social.Identity, id string) (soci
 	})
 }
 
-// Rename changes the title of one of who's lists.
+// Rename changes the title of one of the user's lists.
 func (s *Service) Rename(ctx context.Context, who social.Identity, id, title string) (social.List, error) {
 	if err := s.check(who, title); err != nil {
 		return social.List{}, err
@@ -123,8 +121,8 @@ func (s *Service) Rename(ctx context.Context, who social.Identity, id, title str
 	return l, err
 }
 
-// Delete deletes one of who's lists, with its members. It does nothing if there is none,
-// since the request may be a repetition.
+// Delete deletes one of the user's lists, with its members. It does nothing if the list does not
+// exist, since the request may be a retry.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	if who.Anonymous() {
 		return anonymous()
@@ -140,7 +138,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 	return s.write(ctx, ms...)
 }
 
-// List lists who's lists, oldest first.
+// List lists the user's lists, oldest first.
 func (s *Service) List(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.List], error) {
 	if who.Anonymous() {
 		return social.Page[social.List]{Items: []social.List{}}, anonymous()
@@ -162,7 +160,7 @@ func (s *Service) check(who social.Identity, title string) error {
 	return nil
 }
 
-// room fails with Conflict if a range already has as many rows as its limit.
+// checkLimit fails with Conflict if a range already has as many rows as its limit.
 func (s *Service) room(ctx context.Context, r store.Range, what string) error {
 	n, err := s.cfg.Rows.Count(ctx, r)
 	if err != nil {
@@ -174,7 +172,7 @@ func (s *Service) room(ctx context.Context, r store.Range, what string) error {
 	return nil
 }
 
-// write is serial, so that an act and its reversal take effect in the order in which they
+// write writes serially, so that an action and its reversal take effect in the order in which they
 // were sent, even to different nodes.
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
 	if _, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: ms}); err != nil {

@@ -201,8 +201,8 @@ func TestAnIdempotencyKeyMakesOneListAndGivesItAgain(t *testing.T) {
 	wantKind(t, "the key of a list that is gone", err, social.Conflict)
 }
 
-// TestOfTwoRequestsWithAKeyThatCrossBothGetTheList hides the first request's claim from
-// the second until that has written, as if the first write were still on its way.
+// The test hides the first request's claim from the second until the second has written, as if the
+// first write were still in flight.
 func TestOfTwoRequestsWithAKeyThatCrossBothGetTheList(t *testing.T) {
 	t.Parallel()
 	s, rows, _ := newService()

@@ -10,8 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// Members lists the accounts in one of who's lists, oldest account first. It leaves out
-// accounts that who blocks, or that block who.
+// Members lists the accounts in one of the user's lists, oldest account first. It omits accounts
+// that the user blocks or is blocked by.
 func (s *Service) Members(ctx context.Context, who social.Identity, id string, cut social.PageRequest) (social.Page[social.User], error) {
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return social.Page[social.User]{Items: []social.User{}}, err
@@ -35,7 +35,7 @@ func (s *Service) Members(ctx context.Context, who social.Identity, id string, c
 	}.Accounts(ctx, cut)
 }
 
-// Containing returns those of who's lists that have the user of a ref, oldest first.
+// Containing returns the user's lists that contain the account that ref names, oldest first.
 func (s *Service) Containing(ctx context.Context, who social.Identity, ref string) ([]social.List, error) {
 	member, err := s.cfg.Users.Resolve(ctx, ref)
 	if err != nil {
@@ -62,8 +62,8 @@ func (s *Service) Containing(ctx context.Context, who social.Identity, ref strin
 	return found, nil
 }
 
-// load returns the users of ids, with the zero User for one who does not exist or whom a
-// block hides from who.
+// load returns the users with these ids, with the zero User for one that does not exist or is
+// hidden by a block.
 func (s *Service) load(ctx context.Context, who social.Identity, ids []string) ([]social.User, error) {
 	found, err := s.cfg.Users.GetMany(ctx, ids)
 	if err != nil {
@@ -85,9 +85,9 @@ func (s *Service) load(ctx context.Context, who social.Identity, ids []string) (
 	return users, nil
 }
 
-// Add adds the user of a ref to one of who's lists, unless the user is in it. It fails
-// with Forbidden if one of the two blocks the other, and with Conflict if the list has
-// social.MaxListMembers.
+// Add adds the account that ref names to one of the user's lists, unless it is already a member. It
+// fails with Forbidden if either blocks the other, and with Conflict if the list has
+// social.MaxListMembers members.
 func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) error {
 	member, err := s.find(ctx, who, id, ref)
 	if err != nil {
@@ -116,8 +116,8 @@ func (s *Service) Add(ctx context.Context, who social.Identity, id, ref string) 
 	return err
 }
 
-// Remove removes the user of a ref from one of who's lists. It does nothing if the user
-// is not in it.
+// Remove removes the account that ref names from one of the user's lists. It does nothing if the
+// account is not a member.
 func (s *Service) Remove(ctx context.Context, who social.Identity, id, ref string) error {
 	member, err := s.find(ctx, who, id, ref)
 	if err != nil {
@@ -126,7 +126,7 @@ func (s *Service) Remove(ctx context.Context, who social.Identity, id, ref strin
 	return s.write(ctx, store.Mutation{Key: schema.ListMember(who.User, id, member), Op: store.Remove})
 }
 
-// find checks that a list is who's, and returns the id of the user of a ref.
+// find checks that a list belongs to the user, and returns the id of the account that ref names.
 func (s *Service) find(ctx context.Context, who social.Identity, id, ref string) (string, error) {
 	if _, err := s.Get(ctx, who, id); err != nil {
 		return "", err

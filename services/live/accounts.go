@@ -8,14 +8,14 @@ import (
 	"grapevine/store"
 )
 
-// accounts holds the waiters of the streams of each account. It has a lock of its own, since
-// it is used while rows are being applied.
+// accounts holds the waiters of each account's streams. It has its own lock, since it is used while
+// rows are being applied.
 type accounts struct {
 	mu sync.Mutex
 	of map[string][]*waiter
 }
 
-// add adds a waiter, unless the account has as many as it may. Visitors are not counted.
+// add adds a waiter, unless the account has reached the limit. Visitors are not counted.
 func (a *accounts) add(user string, w *waiter, most int) bool {
 	if user == "" {
 		return true
@@ -44,8 +44,8 @@ func (a *accounts) remove(user string, w *waiter) {
 	}
 }
 
-// Doubt makes the streams of an account return from Next, so that their tokens are checked. They
-// also read its followed hashtags and list members again.
+// Recheck makes an account's streams return from Next, so that their tokens are checked again. They
+// also reload the account's followed hashtags and list members.
 func (s *Service) Doubt(user string) {
 	a := &s.hub.accounts
 	a.mu.Lock()
@@ -56,7 +56,7 @@ func (s *Service) Doubt(user string) {
 	}
 }
 
-// Invalidate is a store.Invalidator. It doubts the accounts whose log-ins have changed.
+// Invalidate is a store.Invalidator. It calls Recheck for accounts whose logins have changed.
 func (s *Service) Invalidate(keys []store.Key) {
 	for _, k := range keys {
 		if k.Family == schema.FamilyRevoked || k.Family == schema.FamilyCredential {

@@ -7,17 +7,17 @@ import (
 	"grapevine/services/social"
 )
 
-// maxActs bounds the acts that a stream remembers.
+// maxActions is the maximum number of actions that a stream remembers.
 const maxActs = 64
 
-// act is an act of which a stream has told.
+// action is an action for which a stream has sent a notification.
 type act struct {
 	what string
 	at   time.Time
 }
 
-// isRepeated reports whether a notification tells of an act of which the stream has told,
-// such as a like that was taken back and given again. It remembers the act.
+// isRepeated reports whether the stream has already sent a notification for the same action, such
+// as a like that was undone and repeated. It records the action.
 func (st *Stream) isRepeated(n *social.Notification[*social.Post]) bool {
 	if len(n.Actors) != 1 {
 		return false

@@ -10,8 +10,8 @@ import (
 	"grapevine/services/social"
 )
 
-// BenchmarkIdleStreams opens 10,000 streams of as many accounts. Their connections cost
-// extra; DESIGN.md has the measurement of a whole node.
+// BenchmarkIdleStreams opens 10,000 streams, one per account. Their connections are not included;
+// DESIGN.md has the measurement for a whole node.
 func BenchmarkIdleStreams(b *testing.B) {
 	const streams = 10_000
 	for b.Loop() {

@@ -11,15 +11,14 @@ import (
 	"grapevine/store"
 )
 
-// changed is the list of the changes of all posts. Like public, it spans all partitions
-// and has no vector. Nothing of it is kept: a stream gets the changes made while it is
-// open.
+// changed is the list of changes to all posts. Like public, it spans all partitions and has no
+// vector. It keeps no history: a stream gets only the changes made while it is open.
 var changed = list{Family: schema.FamilyEdit, Owner: everyone}
 
 // spans reports whether the list is made from the posts of all partitions.
 func (l list) spans() bool { return l == public || l == changed }
 
-// change is a change of a post. Of a deleted post it says who could see it.
+// change is a change to a post. For a deleted post, it records who could see it.
 type change struct {
 	Kind       Kind              `cbor:"1,keyasint"`
 	Post       string            `cbor:"2,keyasint"`
@@ -31,12 +30,12 @@ type change struct {
 	RepostOf   string            `cbor:"8,keyasint,omitempty"`
 }
 
-// maxCounted bounds the posts whose changed counts are told at once; those of others are
-// told with their next change.
+// maxCounted is the maximum number of posts whose changed counts are sent at once. The counts of
+// other posts are sent with their next change.
 const maxCounted = 1000
 
-// hearOfChanges tells of the posts of a partition with streams that a write has changed or
-// deleted.
+// handlePostChanges sends events for the posts that a write changed or deleted, if streams follow
+// their partition.
 func (h *hub) hearOfChanges(ctx context.Context, c store.Change) {
 	h.mu.Lock()
 	f := h.feeds[postsOf(c.Partition)]
@@ -52,8 +51,8 @@ func (h *hub) hearOfChanges(ctx context.Context, c store.Change) {
 	}
 }
 
-// changesOf returns the edits in a write, and the keys of posts that it may have deleted.
-// It notes the posts whose counts it changes. The caller holds h.mu.
+// changesOf returns the edits in a write, and the keys of posts that it may have deleted. It
+// records the posts whose counts changed. The caller holds h.mu.
 func (h *hub) changesOf(c store.Change) (edits []change, listed []store.Key) {
 	for _, k := range c.Keys {
 		post, other, _ := schema.Split(k)
@@ -79,7 +78,7 @@ func (h *hub) count(post string, dot causal.Dot) {
 	}
 }
 
-// tellCounts tells of the posts whose counts have changed since the last call. The caller
+// flushCounts sends events for the posts whose counts have changed since the last call. The caller
 // holds h.mu.
 func (h *hub) tellCounts() {
 	for post, dot := range h.counted {
@@ -89,9 +88,8 @@ func (h *hub) tellCounts() {
 	clear(h.counted)
 }
 
-// hearOfDeletions tells of those posts that a write has deleted. The row that lists a post
-// for its author stays until fan-out has removed all that follows from the post, and says
-// who could see it.
+// handleDeletions sends events for the posts that a write deleted. The author's index row for a
+// post is kept until fan-out has removed all derived rows, and records who could see the post.
 func (h *hub) hearOfDeletions(ctx context.Context, c store.Change, listed []store.Key) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
@@ -108,7 +106,7 @@ func (h *hub) hearOfDeletions(ctx context.Context, c store.Change, listed []stor
 	}
 	for i, row := range rows {
 		if !row.Exists() || !schema.IsGone(row) || len(reposted) > 1 {
-			continue // several reposts go at once when their originals do
+			continue // several reposts are deleted at once when their originals are
 		}
 		author, post, _ := schema.Split(listed[i])
 		gone := change{Kind: KindDeleted, Post: post, Dot: c.Dot, Author: author}
@@ -127,8 +125,8 @@ func (h *hub) hearOfDeletions(ctx context.Context, c store.Change, listed []stor
 	}
 }
 
-// spread adds changes to the feed of their partition, from which other nodes take them,
-// and to this node's streams. The caller holds h.mu.
+// broadcast adds changes to their partition's feed, which other nodes read, and to this node's
+// streams. The caller holds h.mu.
 func (h *hub) spread(f *feed, changes ...change) {
 	if f == nil || len(changes) == 0 {
 		return
@@ -145,7 +143,7 @@ func (h *hub) spread(f *feed, changes ...change) {
 	}
 }
 
-// apart separates the changes from the new posts of a partition.
+// splitEntries separates a partition's entries into new posts and changes.
 func apart(entries []entry) (posts []entry, changes []change) {
 	for _, e := range entries {
 		if e.change == nil {
@@ -157,8 +155,8 @@ func apart(entries []entry) (posts []entry, changes []change) {
 	return posts, changes
 }
 
-// maxNeeds bounds the changes that are read together, since a request can name writes of
-// this many partitions that the read must include.
+// maxNeeds is the maximum number of changes that are read together, since a request can require
+// writes from only this many partitions.
 const maxNeeds = 16
 
 // takeChanges turns changes of posts into events of each channel that lists the post.
@@ -181,8 +179,7 @@ func (st *Stream) takeChanges(ctx context.Context, t *tail, c cut) ([]Event, err
 	return events, nil
 }
 
-// changesIn returns the events for those changes that the viewer may learn of in a
-// channel.
+// changesIn returns the events for the changes that the viewer may see in a channel.
 func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Event, error) {
 	need := &store.Request{}
 	var present []entry
@@ -228,7 +225,7 @@ func (st *Stream) changesIn(ctx context.Context, ch channel, all []entry) ([]Eve
 	return events, nil
 }
 
-// post returns what is known of a deleted post.
+// post returns the known fields of a deleted post.
 func (c *change) post() social.Post {
 	return social.Post{
 		ID: c.Post, Author: c.Author, Visibility: c.Visibility, Mentions: c.Mentions, Tags: c.Tags, RepostOf: c.RepostOf,

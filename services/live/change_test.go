@@ -14,7 +14,7 @@ import (
 	"grapevine/store"
 )
 
-// Withdrawn shows what Fresh would have shown.
+// Withdrawn reports the posts that Fresh would have returned.
 func (w *world) Withdrawn(_ context.Context, _ social.Identity, gone []social.Post, _ social.PostFilter) ([]bool, error) {
 	all := make([]bool, len(gone))
 	for i, p := range gone {
@@ -32,7 +32,7 @@ func (w *world) write(ms ...store.Mutation) {
 	}
 }
 
-// post makes a post as its service does.
+// post writes a post as the posts service does.
 func (w *world) post() string {
 	w.t.Helper()
 	p := social.Post{ID: social.NewID(7, time.Now()), Author: ann, Text: "hello", Visibility: social.Followers}

@@ -9,7 +9,7 @@ import (
 	"grapevine/services/social"
 )
 
-// MaxChannels bounds the channels of a stream.
+// MaxChannels is the maximum number of channels per stream.
 const MaxChannels = 16
 
 // channel is one source of a stream's events.
@@ -20,11 +20,11 @@ type channel struct {
 	kind  Kind // of its items
 	// filter is for posts.
 	filter social.PostFilter
-	// members are the authors of a list's channel. The map is nil for other channels.
+	// members holds the authors of a list channel. It is nil for other channels.
 	members map[string]bool
 }
 
-// lists reports whether the channel has a post that its filter lets through.
+// includes reports whether a post that passes the channel's filter belongs in the channel.
 func (c channel) lists(p *social.Post) bool {
 	if c.members != nil {
 		return c.members[p.Author]
@@ -32,7 +32,7 @@ func (c channel) lists(p *social.Post) bool {
 	return c.name != "direct" || p.Visibility == social.Direct
 }
 
-// parseChannels reads the names of channels for a viewer.
+// parseChannels parses channel names for a viewer.
 func parseChannels(who social.Identity, names []string) ([]channel, error) {
 	var all []channel
 	for _, name := range names {
@@ -57,7 +57,7 @@ func parseChannels(who social.Identity, names []string) ([]channel, error) {
 	return all, nil
 }
 
-// scope returns the scope with which an app may follow the channel.
+// scope returns the scope that an app needs to follow the channel.
 func (c channel) scope() social.Scope {
 	if c.kind == KindPost {
 		return "read:statuses"
@@ -73,7 +73,7 @@ func parseChannel(who social.Identity, name string) (c channel, err error) {
 	case name == "home":
 		c.filter.Followed = true
 		c.list = listOf(schema.Home(who.User, ""))
-	case name == "direct": // each direct post has an entry in the homes of its author and its readers
+	case name == "direct": // each direct post is in the home timelines of its author and recipients
 		c.list = listOf(schema.Home(who.User, ""))
 	case kind == "list" && named: // the viewer may be a member; refresh adds the others
 		c.name, c.owner, c.members = name, of, map[string]bool{}

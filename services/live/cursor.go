@@ -17,9 +17,9 @@ var ErrCursor = errors.New("live: invalid event ID")
 
 const (
 	cursorVersion = 1
-	// maxCursor bounds the bytes of a cursor before base64, which adds a third.
+	// maxCursor is the maximum size of a cursor in bytes before base64, which adds a third.
 	maxCursor = 3000
-	// MaxEventID bounds the bytes of an event's id.
+	// MaxEventID is the maximum size of an event id in bytes.
 	MaxEventID = 4 << 10
 )
 
@@ -41,8 +41,8 @@ const (
 // cursor is the position of a stream, by channel key.
 type cursor map[uint64]mark
 
-// String returns the cursor as the id of an event. If vectors are too large for the
-// bound, parts are left out, and those entries will be sent again.
+// String encodes the cursor as an event id. If the vectors exceed the size limit, parts are
+// omitted, and those entries will be sent again.
 func (c cursor) String() string {
 	var b []byte
 	for _, ranges := range []int{8, 2, 1, 0} {
@@ -87,8 +87,8 @@ func (m mark) append(b []byte, ranges int) []byte {
 	return append(b, markTime)
 }
 
-// abridged returns only the longest ranges of each replica. The first range holds nearly
-// the whole vector, since gaps are mostly writes still on their way.
+// abridged returns only the longest ranges of each replica. The first range holds nearly the whole
+// vector, since gaps are mostly writes still in flight.
 func abridged(v *causal.Vector, ranges int) *causal.Vector {
 	short := causal.NewVector()
 	for _, replica := range v.Replicas() {

@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// keep bounds the newest entries that a feed holds, and those returned by one read of a
-// list. A follower that is further behind gets a gap event.
+// maxEntries is the maximum number of entries that a feed holds, and that one read of a list
+// returns. A follower that is further behind gets a gap event.
 const keep = 200
 
 // feed is a list that is followed on this node. It is read once for all its followers.
@@ -27,14 +27,13 @@ type feed struct {
 	// the last.
 	ring []entry
 	end  uint64
-	// now is the vector of what had been applied where the list was last read. It is
-	// never modified in place. Nil means that the list has not been read, or has no
-	// vector.
+	// now is the vector of the writes that the replica had applied when the list was last read. It
+	// is never modified in place. Nil means that the list has not been read, or has no vector.
 	now *causal.Vector
 
 	known  chan struct{}  // when not nil, closed once now is known
 	queued bool           // to be read
-	busy   bool           // being read; one read at a time, or one could pass over what another has found
+	busy   bool           // being read; concurrent reads could skip each other's entries
 	wakes  uint64         // number of wake-ups
 	need   *store.Request // writes that the next read must include
 	id     uint64         // in the session with its host
@@ -58,7 +57,7 @@ func (f *feed) append(news []entry, lost bool) {
 	}
 }
 
-// settle records the vector of a read.
+// setVector records the vector of a read.
 func (f *feed) settle(now *causal.Vector) {
 	first := f.now == nil
 	if f.now = now; !first {
@@ -82,9 +81,9 @@ func (f *feed) has(id string) bool {
 
 // waiter is woken for new entries. It belongs to a stream, or to another node's session.
 type waiter struct {
-	woken   chan struct{} // of one
+	woken   chan struct{} // capacity 1
 	ready   []*tail
-	doubted atomic.Bool // a client's stream whose token is to be checked
+	doubted atomic.Bool // the stream's token must be checked again
 }
 
 func newWaiter() *waiter { return &waiter{woken: make(chan struct{}, 1)} }
@@ -100,8 +99,8 @@ type tail struct {
 	// seen is the vector of what the waiter has received of the list, nil until the feed
 	// is ready. It is never modified in place.
 	seen *causal.Vector
-	// backlog holds entries from before the tail joined, and behind is the vector of what
-	// has been seen once they are taken.
+	// backlog holds entries from before the tail joined, and backlogSeen is the vector of what has
+	// been seen once they are taken.
 	backlog []entry
 	behind  *causal.Vector
 	missed  bool // the backlog is incomplete
@@ -120,7 +119,7 @@ func (t *tail) wake() {
 	tell(t.w.woken)
 }
 
-// cut is a batch of entries for a waiter, with the state of the tail after it.
+// delivery is a batch of entries for a waiter, with the state of the tail after it.
 type cut struct {
 	entries []entry
 	gap     bool // entries before these were left out
@@ -128,8 +127,8 @@ type cut struct {
 	next    tail
 }
 
-// cut returns up to limit entries that are new to the waiter. They count as delivered
-// once moveOn is called.
+// peek returns up to limit entries that are new to the waiter. They count as delivered once advance
+// is called.
 func (t *tail) cut(limit int) cut {
 	c := cut{next: *t, gap: t.missed}
 	c.next.missed = false
@@ -158,7 +157,7 @@ func (t *tail) cut(limit int) cut {
 	return c
 }
 
-// moveOn moves the tail behind a cut.
+// advance moves the tail past a delivery.
 func (t *tail) moveOn(c cut) {
 	t.pos, t.backlog, t.behind, t.missed = c.next.pos, c.next.backlog, c.next.behind, c.next.missed
 	if c.next.seen != nil { // the feed may have become ready since

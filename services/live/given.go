@@ -11,20 +11,20 @@ import (
 	"grapevine/services/social"
 )
 
-// clockSlack is how far the clock of the node that accepts a post may be behind that of
-// the node on which a stream begins.
+// clockSlack is how far the clock of the node that accepts a post may lag behind the clock of the
+// node on which a stream starts.
 const clockSlack = 2 * time.Second
 
-// given records which public posts a stream has sent, as far as they matter when it is
-// resumed: the newest keep posts that are at most overlap older than the last one.
+// sentSet records the public posts that a stream has sent, as far as needed to resume it: the
+// newest maxEntries posts that are at most overlap older than the last one.
 type given struct {
 	from  int64 // Unix milliseconds: older posts are not sent
 	at    int64 // Unix milliseconds: the time of the newest post sent
 	posts []givenPost
 }
 
-// givenPost identifies a post by its time and part of its id's hash. Only posts of the
-// same millisecond can be confused.
+// sentPost identifies a post by its time and part of its id's hash. Only posts from the same
+// millisecond can collide.
 type givenPost struct {
 	ms  int64
 	sum uint16
@@ -38,7 +38,7 @@ func postGiven(id string) givenPost {
 	return givenPost{social.TimeOf(id).UnixMilli(), uint16(xxh3.HashString(id))}
 }
 
-// newGiven returns the state of a stream that begins at a time.
+// newSentSet returns the set for a stream that starts at now.
 func newGiven(now time.Time) *given {
 	return &given{from: now.Add(-clockSlack).UnixMilli(), at: now.UnixMilli()}
 }
@@ -82,8 +82,8 @@ func (g *given) append(b []byte, n int) []byte {
 	return b
 }
 
-// consumeGiven decodes a given from the front of b, whose newest post is from at, and
-// returns the rest of b.
+// consumeSentSet decodes a sentSet from the front of b, and returns the rest of b. at is the time
+// of its newest post.
 func consumeGiven(at int64, b []byte) (*given, []byte, error) {
 	from, size := binary.Varint(b)
 	if size <= 0 || from > maxMillis || from < -clockSlack.Milliseconds() {

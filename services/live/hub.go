@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	workers = 4           // that read lists
-	beat    = time.Second // between checks of hosts and retries
+	workers = 4           // goroutines that read lists
+	beat    = time.Second // between host checks and retries
 )
 
 // hub holds the feeds of a node and wakes their followers.
@@ -24,15 +24,15 @@ type hub struct {
 
 	mu       sync.Mutex
 	feeds    map[list]*feed
-	begun    uint64                // the last change of the log when there last was no feed
+	begun    uint64                // the end of the log when the hub last had no feeds
 	dirty    []*feed               // to be read by this node
-	failed   []*feed               // to be read again at the next beat
+	failed   []*feed               // to be read again at the next tick
 	unplaced []*feed               // without a host
-	counted  map[string]causal.Dot // posts whose counts changed, with the last write that did
-	rescan   bool                  // public may lack something
-	later    bool                  // the same, for the next beat
+	counted  map[string]causal.Dot // posts whose counts changed, with the last write that changed them
+	rescan   bool                  // public may have missed posts
+	later    bool                  // like rescan, but at the next tick
 	peers    map[string]*peer
-	avoid    map[string]time.Time // when nodes failed to host; for avoidTime
+	avoid    map[string]time.Time // when nodes failed as hosts; kept for avoidTime
 	sessions map[string]*session  // by the node that follows lists here
 	streams  int
 	draining bool
@@ -88,10 +88,11 @@ func (h *hub) run(ctx context.Context) {
 	h.running.Wait()
 }
 
-// untilBeat returns the time to the next full beat, when an idle node wakes for others too.
+// untilTick returns the time until the next multiple of tickInterval, when an idle node also wakes
+// for other work.
 func untilBeat() time.Duration { return hlc.UntilNext(time.Now(), beat) }
 
-// tell sends a signal on ch, unless one is already pending.
+// signal sends on ch, unless a signal is already pending.
 func tell(ch chan struct{}) {
 	select {
 	case ch <- struct{}{}:
@@ -190,7 +191,7 @@ func (h *hub) release(f *feed) {
 	}
 }
 
-// next returns the next tail of a waiter that has new entries, with a cut of them.
+// next returns a waiter's next tail that has new entries, and a delivery of them.
 func (h *hub) next(w *waiter, limit int) (*tail, cut) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -209,14 +210,14 @@ func (h *hub) moveOn(t *tail, c cut) {
 	t.moveOn(c)
 }
 
-// wakeAgain wakes the tail's waiter again, to retry a cut that was not delivered.
+// wakeAgain wakes the tail's waiter again, to retry a failed delivery.
 func (h *hub) wakeAgain(t *tail) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t.wake()
 }
 
-// soil marks a feed as dirty, to be read by this node. The caller holds h.mu.
+// markDirty queues a feed to be read by this node. The caller holds h.mu.
 func (h *hub) soil(f *feed, dot causal.Dot) {
 	if f.wakes++; !dot.IsZero() {
 		if f.need == nil {
@@ -234,7 +235,7 @@ func (h *hub) soil(f *feed, dot causal.Dot) {
 	tell(h.work)
 }
 
-// again retries failed reads, and tells of changed counts.
+// onTick retries failed reads and sends changed counts.
 func (h *hub) again() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -276,11 +277,11 @@ func (h *hub) readLists(ctx context.Context) {
 	}
 }
 
-// readTime bounds one read of a list.
+// readTime is the timeout for one read of a list.
 const readTime = 5 * time.Second
 
-// finish ends the read of a feed. If the feed became dirty meanwhile, it is read again, and
-// after an error at the next beat.
+// finish ends the read of a feed. The feed is read again if it became dirty meanwhile or, after an
+// error, at the next tick.
 func (h *hub) finish(f *feed, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -369,11 +370,11 @@ func (h *hub) followLog(ctx context.Context) {
 }
 
 const (
-	logChunk = 512         // changes read at once, at most
+	logChunk = 512         // maximum changes read at once
 	logRetry = time.Second // after a failure
 )
 
-// hear wakes the feeds that changes affect.
+// handleChanges wakes the feeds affected by changes.
 func (h *hub) hear(ctx context.Context, changes []store.Change) {
 	var posts []store.Key
 	var dots []causal.Dot

@@ -14,7 +14,8 @@ import (
 	"grapevine/services/social"
 )
 
-// distant is a node whose requests take a second, and whose replies are limited as between real nodes.
+// slowNodes makes requests take a second, and limits replies to the size allowed between real
+// nodes.
 type distant struct{ live.Nodes }
 
 func (d distant) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {

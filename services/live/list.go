@@ -57,8 +57,8 @@ func (l list) newest(limit int) store.Range {
 
 var errList = errors.New("live: there is no such list")
 
-// verify returns an error unless l is a list that another node may follow in a cluster
-// with so many partitions.
+// verify returns an error unless l is a list that another node may follow in a cluster with the
+// given number of partitions.
 func (l list) verify(partitions int) error {
 	switch {
 	case l.isPosts() && int(l.Slot) < partitions,
@@ -73,7 +73,7 @@ func (l list) verify(partitions int) error {
 type entry struct {
 	ID  string
 	Dot causal.Dot
-	// change is set if the entry is no new post, but a change of one.
+	// change is set if the entry is a change to a post instead of a new post.
 	change *change
 }
 

@@ -25,10 +25,10 @@ type Posts interface {
 	// not found, if the viewer may not see it, or if it does not match f. absent reports
 	// that the post, or one that it refers to, was not found.
 	Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (posts []*social.Post, absent []bool, err error)
-	// Withdrawn reports for each deleted post whether Fresh would have returned it. Of a
-	// post, ID, Author, Visibility, Mentions, Tags and RepostOf are set.
+	// Withdrawn reports for each deleted post whether Fresh would have returned it. Only ID,
+	// Author, Visibility, Mentions, Tags and RepostOf are set in the posts.
 	Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error)
-	// FollowedTags returns the hashtags that who follows.
+	// FollowedTags returns the hashtags that the user follows.
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
 
@@ -43,9 +43,8 @@ type Inbox interface {
 type Store interface {
 	Rows
 	store.ChangeLog
-	// News returns those of the first rows of r, within its limit, that were created by
-	// writes not in seen. now is seen together with all writes that the answering owner
-	// has applied.
+	// News returns the rows among the first of r, within its limit, that were created by writes not
+	// in seen. now is the union of seen and all writes that the answering owner has applied.
 	News(ctx context.Context, r store.Range, seen *causal.Vector) (news []store.Entry, now *causal.Vector, err error)
 }
 
@@ -63,8 +62,8 @@ type Nodes interface {
 	Partitions() int
 	// PartitionOf returns the partition of a slot.
 	PartitionOf(slot store.Slot) store.Partition
-	// Hosts returns the owners of a partition that can be asked, best first. This node is
-	// first if it owns the partition and has caught up.
+	// Hosts returns the available owners of a partition, best first. This node is first if it owns
+	// the partition and has caught up.
 	Hosts(p store.Partition) []string
 	// Ask sends a request to another node, where Service.Answer handles it.
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
@@ -79,9 +78,9 @@ type Config struct {
 	Inbox Inbox
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
-	// MaxStreams bounds the streams of this node. 0 means DefaultMaxStreams.
+	// MaxStreams is the maximum number of streams on this node. 0 means DefaultMaxStreams.
 	MaxStreams int
-	// MaxPerAccount bounds the streams of one account on this node. 0 means 32.
+	// MaxPerAccount is the maximum number of streams per account on this node. 0 means 32.
 	MaxPerAccount int
 	Logger        *slog.Logger          // nil means none
 	Metrics       prometheus.Registerer // nil means none

@@ -38,14 +38,14 @@ type world struct {
 	mu   sync.Mutex
 	host int             // index of the node that owns all partitions
 	news int             // calls of News
-	lags []time.Duration // of the next calls of News
+	lags []time.Duration // delays of the next calls of News
 
 	hidden map[string]bool // posts that nobody may see
 	early  string          // a post that only one owner has yet
 	acts   sync.Map        // the kinds of notifications by id
 }
 
-// Fresh renders every post as its id.
+// FollowedTags returns no hashtags.
 func (*world) FollowedTags(context.Context, social.Identity) ([]string, error) { return nil, nil }
 
 func (w *world) Fresh(ctx context.Context, _ social.Identity, ids []string, _ social.PostFilter) ([]*social.Post, []bool, error) {
@@ -212,7 +212,7 @@ func next(t testing.TB, s *live.Stream) []live.Event {
 	return events
 }
 
-// tells checks that the next event is for this post.
+// wantPost checks that the next event is for this post.
 func tells(t testing.TB, s *live.Stream, post string) {
 	t.Helper()
 	if events := next(t, s); len(events) != 1 || dataOf(events[0]) != `{"id":"`+post+`"}` {
@@ -289,8 +289,8 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 		s := w.open(2, "tag:t", "public")
 		defer s.Close()
 		last := ""
-		// told checks that the stream tells of this post next. Another host may repeat the
-		// one before, as Next says.
+		// received checks that the stream sends this post next. A new host may repeat the previous
+		// one, as documented for Next.
 		told := func(post string) {
 			t.Helper()
 			for found := false; !found; {
@@ -314,7 +314,7 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 			tagged := w.tag("t")
 			time.Sleep(time.Duration(i) * time.Second)
 			w.mu.Lock()
-			w.host = i % 3 // itself too
+			w.host = i % 3 // including itself
 			w.mu.Unlock()
 			told(tagged)
 			told(w.tag("t"))
@@ -325,7 +325,8 @@ func TestWhatCameWhileAHostWasLostIsToldByTheNext(t *testing.T) {
 	})
 }
 
-// Were a list read twice at once, the faster read could pass over what the slower one finds.
+// If a list were read twice concurrently, the faster read could skip entries that the slower one
+// finds.
 func TestNothingIsMissedWhenReadsOfAListTakeLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, nil)
@@ -388,12 +389,12 @@ func TestAStreamOfPublicResumedOnAnotherNodeGivesWhatIsNewAndNothingTwice(t *tes
 	})
 }
 
-// deaf is the store of a node that owns nothing: its log is empty.
+// emptyLog is the store of a node that owns nothing, so its log is empty.
 type deaf struct{ live.Store }
 
 func (deaf) Changes(context.Context, uint64, int) ([]store.Change, error) { return nil, nil }
 
-// TestAPostThatItsHostCouldNotReadIsToldAllTheSame: the log returns the change only once.
+// The log returns the change only once, so the post must be found in another way.
 func TestAPostThatItsHostCouldNotReadIsToldAllTheSame(t *testing.T) {
 	for i, where := range []string{"on the host", "on another node"} {
 		t.Run(where, func(t *testing.T) {
@@ -442,8 +443,8 @@ func TestAHostForgetsWhoNoLongerAsks(t *testing.T) {
 	})
 }
 
-// seesAll returns an event id of a stream of one list that claims to have received
-// everything that a replica ever writes.
+// seesAll returns an event id for a stream of one list that claims to have received all past and
+// future writes of a replica.
 func seesAll(channel string) string {
 	seen := causal.NewVector()
 	seen.AddRange(1, causal.Range{First: 1, Last: 1 << 60})
@@ -452,7 +453,7 @@ func seesAll(channel string) string {
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, uint32(xxh3.Hash(b))))
 }
 
-// TestWhatOneClientClaimsToHaveSeenIsTakenFromNoOther: clients can forge event ids.
+// Clients can forge event ids.
 func TestWhatOneClientClaimsToHaveSeenIsTakenFromNoOther(t *testing.T) {
 	for i, where := range []string{"the list's host", "another node"} {
 		t.Run(where, func(t *testing.T) {

@@ -68,7 +68,7 @@ func (h *hub) placeOne(ctx context.Context, f *feed, found map[store.Partition][
 	return true
 }
 
-// inOrder moves nodes that recently failed to the end.
+// healthyFirst moves nodes that recently failed to the end.
 func (h *hub) inOrder(hosts []string) []string {
 	hosts = slices.Clone(hosts)
 	slices.SortStableFunc(hosts, func(a, b string) int {

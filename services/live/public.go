@@ -14,8 +14,8 @@ import (
 // the stream is resumed.
 const overlap = time.Minute
 
-// hearOfPosts adds the posts that these writes created to the feeds of their partitions.
-// It ignores posts that the writes only changed, and deleted ones.
+// handleNewPosts adds the posts that these writes created to the feeds of their partitions. It
+// ignores posts that the writes only changed, and deleted ones.
 func (h *hub) hearOfPosts(ctx context.Context, keys []store.Key, dots []causal.Dot) {
 	ctx, cancel := context.WithTimeout(ctx, readTime)
 	defer cancel()
@@ -53,8 +53,8 @@ func (h *hub) takePosts(f *feed, posts []entry, lost bool) {
 	h.publish(posts, false)
 }
 
-// losePosts makes the followers of a feed of posts, here and on other nodes, look for
-// posts that the feed missed. The caller holds h.mu.
+// markPostsLost makes the followers of a feed of posts, on all nodes, look for posts that the feed
+// missed. The caller holds h.mu.
 func (h *hub) losePosts(f *feed) {
 	if f != nil && f.host == "" {
 		h.takePosts(f, nil, true)

@@ -10,9 +10,9 @@ import (
 	"grapevine/store"
 )
 
-// render returns the items of entries as the viewer sees them, nil for hidden ones. An
-// entry may arrive here before most owners have what it refers to, so missing items are
-// read again from all of them.
+// render returns the items for entries as the viewer sees them, nil for hidden ones. An entry may
+// arrive before most owners have the item that it refers to, so missing items are read again from
+// all owners.
 func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]any, error) {
 	if len(entries) == 0 {
 		return nil, nil
@@ -42,9 +42,9 @@ func (st *Stream) render(ctx context.Context, ch channel, entries []entry) ([]an
 	return items, nil
 }
 
-// show returns the items, and the indexes of those that may be missing, or incomplete, only
-// because the owner that was read lacks something. For notifications and messages, that
-// cannot be distinguished from hidden ones.
+// load returns the items, and the indexes of those that may be missing or incomplete only because
+// the owner that was read is behind. For notifications and messages, these cannot be distinguished
+// from hidden ones.
 func (st *Stream) show(ctx context.Context, ch channel, ids []string) (items []any, missing []int, err error) {
 	var absent []bool
 	switch ch.kind {
@@ -82,9 +82,10 @@ func untyped[T any](items []*T, err error) ([]any, error) {
 }
 
 const (
-	// maxAuthors bounds the authors whose posts a stream merges into the home timeline.
+	// maxAuthors is the maximum number of authors whose posts a stream merges into the home
+	// timeline.
 	maxAuthors = 200
-	// authorNews bounds the posts per such author that a resumed stream examines.
+	// authorNews is the maximum number of posts per such author that a resumed stream examines.
 	authorNews = 20
 )
 

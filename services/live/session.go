@@ -15,15 +15,17 @@ import (
 const (
 	// sessionTime is how long a session lasts without requests.
 	sessionTime = time.Minute
-	// maxLists bounds the lists of a session.
+	// maxLists is the maximum number of lists per session.
 	maxLists = 1 << 17
-	// maxTold bounds the entries of one answer.
+	// maxAnswerEntries is the maximum number of entries in one answer.
 	maxTold = 4000
-	// maxAnswer bounds its bytes, so that it fits into a message between nodes.
+	// maxAnswer is the maximum size of an answer in bytes, so that it fits into a message between
+	// nodes.
 	maxAnswer = 768 << 10
-	// maxEntry is more bytes than any entry has. The largest is a deletion with all its hashtags.
+	// maxEntry is an upper bound on the size of an entry in bytes. The largest is a deletion with
+	// all its hashtags.
 	maxEntry = 20 << 10
-	// resumers bounds the lists of one request that are read concurrently.
+	// resumers is the maximum number of lists read concurrently for one request.
 	resumers = 8
 )
 
@@ -148,7 +150,7 @@ func (h *hub) joinFor(s *session, w wanted) (*tail, bool, error) {
 	return t, resume, nil
 }
 
-// tellNews waits for new entries of a session's lists and returns them.
+// awaitNews waits for new entries in a session's lists and returns them.
 func (h *hub) tellNews(ctx context.Context, s *session) ([]news, error) {
 	timer := time.NewTimer(pollTime)
 	defer timer.Stop()
@@ -168,7 +170,7 @@ func (h *hub) tellNews(ctx context.Context, s *session) ([]news, error) {
 	}
 }
 
-// collect takes the new entries of a session's tails, up to maxTold and maxAnswer.
+// collect takes the new entries of a session's tails, up to maxAnswerEntries and maxAnswer.
 func (h *hub) collect(s *session) []news {
 	var all []news
 	for told, room := 0, maxAnswer; told < maxTold && room >= maxEntry; {

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// refreshAge is the age at which Next reads the followed hashtags and list members again.
-	// Service.Doubt has them read at once.
+	// refreshAge is the age at which Next reloads the followed hashtags and list members.
+	// Service.Recheck reloads them immediately.
 	refreshAge = 10 * time.Second
-	// maxSources bounds the followed hashtags and list members of one stream together.
+	// maxSources is the maximum total of followed hashtags and list members per stream.
 	maxSources = 500
-	// maxSent bounds the posts of home that a stream remembers, to send each once.
+	// maxSent is the number of home posts that a stream remembers in order to skip duplicates.
 	maxSent = 64
 )
 
@@ -48,7 +48,7 @@ func (st *Stream) beginSources(ctx context.Context) error {
 	st.refresh(ctx)
 	for _, t := range st.sources {
 		if _, err := st.s.hub.known(ctx, t.feed); err != nil {
-			break // like a page of home, a stream does without an owner that is down
+			break // like a page of the home timeline, a stream tolerates an owner that is down
 		}
 	}
 	return nil

@@ -15,10 +15,10 @@ import (
 // Kind is the type of an event.
 type Kind string
 
-// The kinds of event. Open is the first event of a stream. Gap means that items of a
-// channel were left out before the next one. Closed is the last event of a stream that
-// the node ends. Updated, Deleted and Counts tell of changes of posts that the channel
-// lists; only streams that ask for them get these.
+// The kinds of event. Open is the first event of a stream. Gap means that items of a channel were
+// skipped before the next one. Closed is the last event of a stream that the node ends. Updated,
+// Deleted and Counts report changes to posts in the channel, and are sent only to streams that
+// request them.
 const (
 	KindOpen         Kind = "open"
 	KindPost         Kind = "post"
@@ -31,8 +31,8 @@ const (
 	KindCounts       Kind = "post.counts"
 )
 
-// usual are the kinds of event that a stream gets if it names none, and further those that
-// it gets only by name. Clients may not expect these.
+// defaultKinds are the kinds of event that a stream gets if it requests none. optionalKinds must be
+// requested by name, since clients may not expect them.
 var (
 	usual   = []Kind{KindPost, KindNotification, KindMessage}
 	further = []Kind{KindUpdated, KindDeleted, KindCounts}
@@ -64,12 +64,12 @@ type Stream struct {
 	w         *waiter
 	who       social.Identity
 	channels  []channel
-	kinds     []Kind           // of the events that it gets, besides open, gap and closed
+	kinds     []Kind           // requested events, besides open, gap and closed
 	mains     []*tail          // one per channel, in the same order
-	acts      []act            // told of, oldest first
-	changes   *tail            // of changed, nil if the stream does not want any
+	acts      []act            // already notified, oldest first
+	changes   *tail            // tail of changed, nil if the stream wants no changes
 	at        time.Time        // time of the last home item, for merged authors
-	given     *given           // of public
+	given     *given           // public posts already sent
 	authors   map[string]*tail // authors merged into home
 	sources   map[source]*tail // followed hashtags of home, and members of lists
 	refreshed time.Time        // when sources were last read
@@ -78,12 +78,12 @@ type Stream struct {
 	home      int              // index of home in channels, -1 if absent
 }
 
-// Open starts a stream of 1 to MaxChannels channels for who: home, notifications, public,
-// direct, list:ID, tag:NAME, channel:NAME. after, if not empty, is the id of the last event that the
-// client received from any node; newer items of the channels in that stream are sent
-// first. types are the kinds of event to send; none stands for posts, notifications and
-// messages. Errors are Invalid for malformed channels, Unauthenticated for channels that
-// need an account, ErrCursor, Overloaded and Unavailable.
+// Open starts a stream of 1 to MaxChannels channels for a user: home, notifications, public,
+// direct, list:ID, tag:NAME, channel:NAME. after, if not empty, is the id of the last event that
+// the client received from any node; newer items of the channels in that stream are sent first.
+// types are the kinds of event to send; the default is posts, notifications and messages. Errors
+// are Invalid for malformed channels, Unauthenticated for channels that need an account, ErrCursor,
+// Overloaded and Unavailable.
 func (s *Service) Open(ctx context.Context, who social.Identity, channels []string, after string, types ...string) (*Stream, error) {
 	all, err := parseChannels(who, channels)
 	if err != nil {
@@ -116,8 +116,8 @@ func (s *Service) Open(ctx context.Context, who social.Identity, channels []stri
 	return st, nil
 }
 
-// Hold opens a stream without channels, for a connection whose channels come and go. It counts
-// against the limits, and its Next reports doubts and draining like that of any other.
+// Hold opens a stream without channels, for a connection that adds and removes channels over time.
+// It counts against the limits, and its Next reports rechecks and draining like any other stream's.
 func (s *Service) Hold(who social.Identity) (*Stream, error) {
 	w := newWaiter()
 	if err := s.hub.admit(who, w, s.cfg); err != nil {
@@ -234,7 +234,7 @@ func (st *Stream) begin(ctx context.Context, from cursor) error {
 	return nil
 }
 
-// greet creates the first event.
+// queueOpenEvent creates the first event.
 func (st *Stream) greet() {
 	names := make([]string, len(st.channels))
 	for i, c := range st.channels {
@@ -253,7 +253,7 @@ func (st *Stream) resumePublic(ctx context.Context, t *tail) error {
 	return nil
 }
 
-// before sets the backlog of a tail: entries that came before it joined.
+// setBacklog sets a tail's backlog: the entries that were added before it joined.
 func (h *hub) before(t *tail, found []entry, missed bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -280,10 +280,10 @@ func (st *Stream) cursor() string {
 	return c.String()
 }
 
-// Next waits for events and returns them. An event may be repeated, above all after a
-// stream was resumed. Without events and error, the log-in of the stream may have ended:
-// see Service.Doubt. Next returns ErrDraining if the node shuts down, and ctx's error if
-// ctx ends first; the stream remains usable then.
+// Next waits for events and returns them. An event may be repeated, especially after a stream was
+// resumed. If it returns neither events nor an error, the stream's login may have ended: see
+// Service.Recheck. Next returns ErrDraining if the node shuts down, and ctx's error if ctx ends
+// first; the stream then remains usable.
 func (st *Stream) Next(ctx context.Context) ([]Event, error) {
 	if first := st.pending; first != nil {
 		st.pending = nil
@@ -395,8 +395,8 @@ func (st *Stream) events(ch channel, at int, entries []entry, items []any, gap b
 	return events
 }
 
-// gapEvent says that items were left out before the one with the id first, which may be
-// empty.
+// gapEvent returns an event that reports skipped items before the one with the id first, which may
+// be empty.
 func gapEvent(ch channel, first string) Event {
 	data := social.StreamGap{Before: first, Detail: "items were skipped; fetch them from the list"}
 	return Event{Kind: KindGap, Channel: ch.name, Data: data}

@@ -15,7 +15,7 @@ import (
 const (
 	pollTime = 20 * time.Second // how long a host waits for new entries
 	askTime  = 10 * time.Second // additional time for a host to answer
-	// joinChunk bounds the lists joined, and those left, by one request.
+	// joinChunk is the maximum number of lists joined, and of lists left, in one request.
 	joinChunk = 1000
 	// retryTime is the pause between a failed session and the next.
 	retryTime = 500 * time.Millisecond
@@ -31,8 +31,8 @@ type request struct {
 	Drop    []uint64 `cbor:"5,keyasint,omitempty"`
 }
 
-// wanted is a list to join: the id by which answers refer to it, and the vector of what
-// was seen of it.
+// joinRequest is a list to join, with the id by which answers refer to it and the vector of what
+// was already seen.
 type wanted struct {
 	ID   uint64 `cbor:"1,keyasint"`
 	List list   `cbor:"2,keyasint"`
@@ -56,7 +56,7 @@ type news struct {
 	Changes []change `cbor:"5,keyasint,omitempty"`
 }
 
-// size returns at least the bytes of the encoded news.
+// size returns an upper bound on the encoded size of the news, in bytes.
 func (n news) size() int {
 	const perText, perEntry, perChange = 3, 40, 160 // bytes besides the lengths that are added below
 	size := perEntry + len(n.Now)

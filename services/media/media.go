@@ -1,8 +1,9 @@
-// Package media takes the pictures, videos and sounds of posts and profiles, and opens them
-// for whoever has their URL.
+// Package media stores the images, video and audio of posts and profiles, and serves them to anyone
+// who has their URL.
 //
-// Each is a file of services/platform/files whose row says what it is. A picture and its preview are one
-// file, so they stay and go together. A file that no post or profile has goes after a day.
+// Each upload is a file in services/platform/files, with its metadata in the file's row. An image
+// and its preview are one file, so they are deleted together. A file that no post or profile uses
+// is deleted after a day.
 package media
 
 import (
@@ -25,31 +26,31 @@ import (
 	"grapevine/store"
 )
 
-// Config is what the service needs. Rows and Files are required.
+// Config holds the dependencies and limits of a Service. Rows and Files are required.
 type Config struct {
 	Rows  store.Rows
 	Files *files.Service
-	// Dir is where uploads lie while they are prepared; "" is the system's.
+	// Dir holds uploads while they are processed; "" means the system's temporary directory.
 	Dir string
-	// MaxBytes bounds an upload; 0 means 100 MiB. A picture has at most 40 MiB.
+	// MaxBytes is the maximum size of an upload; 0 means 100 MiB. Images are limited to 40 MiB.
 	MaxBytes int64
-	// MaxPixels bounds a picture; 0 means 50 million.
+	// MaxPixels is the maximum number of pixels in an image; 0 means 50 million.
 	MaxPixels int
 	// Converter is the command for HEIC and AVIF: see pictures.New.
 	Converter []string
-	// FFmpeg is the path of that program. Without it, videos get no preview.
+	// FFmpeg is the path of ffmpeg. Without it, videos get no preview.
 	FFmpeg string
-	// Screen refuses texts that the community does not allow. Nil refuses none.
+	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
 }
 
 const (
 	maxPictureBytes = 40 << 20
-	// patience bounds how long an upload waits for others.
+	// maxWait is how long an upload waits for its turn to be processed.
 	patience = 20 * time.Second
 )
 
-// Service keeps media. It is safe for concurrent use.
+// Service stores media. It is safe for concurrent use.
 type Service struct {
 	cfg    Config
 	studio *pictures.Studio
@@ -67,15 +68,15 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg, studio: pictures.New(cfg.MaxPixels, cfg.Converter...), ffmpeg: semaphore.NewWeighted(1)}
 }
 
-// MaxBytes returns the greatest size of an upload.
+// MaxBytes returns the maximum size of an upload.
 func (s *Service) MaxBytes() int64 { return s.cfg.MaxBytes }
 
-// MaxPicture returns the greatest size of a picture, in bytes and in pixels.
+// MaxPicture returns the maximum size of an image, in bytes and in pixels.
 func (s *Service) MaxPicture() (size int64, pixels int) {
 	return min(s.cfg.MaxBytes, maxPictureBytes), s.cfg.MaxPixels
 }
 
-// Types returns the media types that Upload takes.
+// Types returns the media types that Upload accepts.
 func (s *Service) Types() []string {
 	types := []string{pictures.JPEG, pictures.PNG, pictures.GIF, pictures.WebP}
 	if len(s.cfg.Converter) > 0 {
@@ -84,18 +85,18 @@ func (s *Service) Types() []string {
 	return append(types, slices.DeleteFunc(slices.Sorted(maps.Keys(played)), func(kind string) bool { return kind == matroska })...)
 }
 
-// Get returns something that who has uploaded.
+// Get returns one of the user's uploads.
 func (s *Service) Get(ctx context.Context, who social.Identity, id string) (social.Media, error) {
 	m, err := s.own(ctx, who, id)
 	return m.Media, err
 }
 
-// confirmed is find, whose NotFound a majority has confirmed.
+// confirmed is like find, but confirms NotFound with a quorum.
 func (s *Service) confirmed(ctx context.Context, id string) (schema.Medium, error) {
 	return schema.Confirm(ctx, func(ctx context.Context) (schema.Medium, error) { return s.find(ctx, id) })
 }
 
-// own returns something that who has uploaded.
+// own returns one of the user's uploads.
 func (s *Service) own(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
 	m, err := s.confirmed(ctx, id)
 	if err == nil && m.Owner != who.User {
@@ -126,7 +127,7 @@ func (s *Service) find(ctx context.Context, id string) (schema.Medium, error) {
 	return m, err
 }
 
-// Describe changes the description of something that who has uploaded, also in its post.
+// Describe changes the description of one of the user's uploads, and updates the post that uses it.
 func (s *Service) Describe(ctx context.Context, who social.Identity, id, description string) (social.Media, error) {
 	if err := checkDescription(description); err != nil {
 		return social.Media{}, err
@@ -135,7 +136,7 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, id, descrip
 	if err != nil {
 		return social.Media{}, err
 	}
-	if m.UsedBy != "" && s.cfg.Screen != nil { // else its post is vetted as a whole
+	if m.UsedBy != "" && s.cfg.Screen != nil { // otherwise it is screened with its post
 		if err := s.cfg.Screen(ctx, "description", description); err != nil {
 			return social.Media{}, err
 		}
@@ -158,11 +159,11 @@ func (s *Service) Describe(ctx context.Context, who social.Identity, id, descrip
 	return m.Media, nil
 }
 
-// describeIn returns the mutation of the post that has m.
+// describeIn returns the mutation that updates the post that uses m.
 func (s *Service) describeIn(ctx context.Context, m schema.Medium) ([]store.Mutation, error) {
 	row, err := s.cfg.Rows.Get(ctx, schema.Post(m.UsedBy))
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, nil // m is about to go, too
+		return nil, nil // m is about to be deleted too
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the post of media %s: %w", m.ID, err)
@@ -192,7 +193,7 @@ func checkDescription(d string) error {
 	return nil
 }
 
-// Delete removes something that who has uploaded and that nothing shows.
+// Delete deletes one of the user's uploads that is not in use.
 func (s *Service) Delete(ctx context.Context, who social.Identity, id string) error {
 	m, err := s.own(ctx, who, id)
 	if err != nil {
@@ -212,12 +213,12 @@ type Content struct {
 	io.ReadSeekCloser
 	ID, Type string
 	Size     int64
-	// Public says that a visitor without a token can find it, in a post or a profile.
+	// Public is set if an anonymous visitor can find the content in a post or a profile.
 	Public bool
 }
 
-// Open opens the original or the preview, without asking who wants it: the id is only told to
-// those who may see it.
+// Open opens the original or the preview without an access check, because the id is disclosed only
+// to users who may see it.
 func (s *Service) Open(ctx context.Context, id string, preview bool) (Content, error) {
 	m, err := s.confirmed(ctx, id)
 	if err != nil {
@@ -232,8 +233,8 @@ func (s *Service) Open(ctx context.Context, id string, preview bool) (Content, e
 	return c, err
 }
 
-// audience reports whether the owner of m is hidden, and whether m is public. While that cannot be
-// read, it is neither.
+// audience reports whether m's owner is hidden, and whether m is public. Both are false if that
+// cannot be read.
 func (s *Service) audience(ctx context.Context, m schema.Medium) (hidden, public bool) {
 	rows, err := s.cfg.Rows.GetMany(ctx, []store.Key{schema.User(m.Owner), schema.Post(cmp.Or(m.UsedBy, m.Owner))})
 	if err != nil {
@@ -273,9 +274,9 @@ func (s *Service) open(ctx context.Context, m schema.Medium, preview bool) (Cont
 	return Content{ReadSeekCloser: &part{f, 0, m.Size, 0}, ID: m.ID, Type: m.Type, Size: m.Size}, nil
 }
 
-// Preserve copies media as the evidence of a report, and returns the id of the copy. That stays while
-// the report is open, whatever happens to the original, and goes about a day after it was made or as
-// soon as the report is closed, whichever is later.
+// Preserve copies media as evidence for a report, and returns the id of the copy. The copy is kept
+// while the report is open, whatever happens to the original. It is deleted about a day after it
+// was made or when the report is closed, whichever is later.
 func (s *Service) Preserve(ctx context.Context, id, report string) (string, error) {
 	m, err := s.confirmed(ctx, id)
 	if err != nil {
@@ -288,8 +289,8 @@ func (s *Service) Preserve(ctx context.Context, id, report string) (string, erro
 	return copied, err
 }
 
-// Duplicate returns a new upload with the content of one of who's, so that it can be used again
-// after its post is deleted. No block is copied.
+// Duplicate returns a new upload with the content of one of the user's uploads, so that it can be
+// reused after its post is deleted. No blocks are copied.
 func (s *Service) Duplicate(ctx context.Context, who social.Identity, id string) (social.Media, error) {
 	m, err := s.own(ctx, who, id)
 	if err != nil {
@@ -317,7 +318,7 @@ func (s *Service) Copy(ctx context.Context, id string, w io.Writer) error {
 type part struct {
 	*files.Reader
 	from, size int64
-	at         int64 // of the next byte, in the part
+	at         int64 // offset of the next byte within the part
 }
 
 func (p *part) Seek(offset int64, whence int) (int64, error) {

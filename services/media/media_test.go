@@ -62,7 +62,7 @@ func (w *world) signUp(name string) social.Identity {
 	return social.Identity{User: s.User.ID}
 }
 
-// photo returns a JPEG as a phone saves it: lying on its side, with the place in its EXIF data.
+// photo returns a JPEG as a phone saves it: rotated, and with a location in its EXIF data.
 func photo(t *testing.T, width, height int) []byte {
 	t.Helper()
 	m := image.NewRGBA(image.Rect(0, 0, width, height))
@@ -127,7 +127,7 @@ func TestAVideoIsKeptAsItIs(t *testing.T) {
 	}
 }
 
-// The files were made by ffmpeg. Sounds take a second, and videos of 64 × 48 pixels, too.
+// The files were made with ffmpeg. All are one second long, and the videos have 64 × 48 pixels.
 func TestARecordingIsJudgedByItsTracks(t *testing.T) {
 	w := newWorld(t)
 	for name, want := range map[string]social.Media{
@@ -180,7 +180,7 @@ func TestAVideoHasAPreviewWhereFFmpegWorks(t *testing.T) {
 	}
 }
 
-// The file has two pictures, and between them the place, as a subtitle.
+// The file has two frames with a location between them, as a subtitle.
 func TestAVideoDoesNotTellTheWayOfADrone(t *testing.T) {
 	w := newWorld(t)
 	file, err := os.ReadFile("testdata/drone.mp4")
@@ -304,7 +304,7 @@ func TestAProfileShowsOneUploadedPictureOrOneOfElsewhere(t *testing.T) {
 	}
 }
 
-// kept returns the files that stay.
+// kept returns the files that still exist.
 func (w *world) kept() (kept []store.Key) {
 	w.Helper()
 	for _, k := range w.rows.Keys(schema.FamilyFile) {

@@ -11,22 +11,22 @@ import (
 	"grapevine/store"
 )
 
-// Place is where a profile shows a picture.
+// Place is a position for an image in a profile.
 type Place struct {
 	Name  string
 	field uint8 // of the user row
-	side  int   // the greatest width and height, in pixels
+	side  int   // the maximum width and height, in pixels
 	url   func(*social.User) *string
 }
 
-// The places of a profile's pictures.
+// The positions of a profile's images.
 var (
 	Avatar = Place{"avatar", schema.FieldAvatar, 400, func(u *social.User) *string { return &u.Avatar }}
 	Header = Place{"header", schema.FieldHeader, 1500, func(u *social.User) *string { return &u.Header }}
 )
 
-// SetPicture makes the picture that r has that of a profile, and returns the profile. User is
-// the account of who as it is now. The former picture is deleted if it was uploaded.
+// SetPicture sets a profile image to the content of r, and returns the profile. user is the current
+// state of the authenticated account. The previous image is deleted if it was an upload.
 func (s *Service) SetPicture(ctx context.Context, who social.Identity, user social.User, place Place, r io.Reader) (social.User, error) {
 	if err := owns(who, user); err != nil {
 		return user, err
@@ -38,13 +38,13 @@ func (s *Service) SetPicture(ctx context.Context, who social.Identity, user soci
 	return s.show(ctx, user, place, m.URL, schema.UseMedia(schema.ProfilePicture(user.ID, m.ID)))
 }
 
-// UploadCommunityPicture stores a picture as wide as a header that belongs to no account. Like any
-// upload, it is deleted after a day unless something uses it.
+// UploadCommunityPicture stores an image that has the width of a header and belongs to no account.
+// Like any upload, it is deleted after a day unless something uses it.
 func (s *Service) UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error) {
 	return s.uploadPicture(ctx, social.Operators, r, Header.side)
 }
 
-// uploadPicture stores a picture, scaled down to at most side pixels each way.
+// uploadPicture stores an image, scaled down to at most side pixels each way.
 func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, side int) (social.Media, error) {
 	body := bufio.NewReaderSize(r, headBytes)
 	kind, err := recognize(body)
@@ -61,7 +61,8 @@ func (s *Service) uploadPicture(ctx context.Context, owner string, r io.Reader, 
 	return s.keepPicture(ctx, schema.Medium{Owner: owner}, p)
 }
 
-// SetPictureFrom is SetPicture with the content of something uploaded. Place is the name of one.
+// SetPictureFrom is like SetPicture, but uses the content of an upload. place is the name of a
+// Place.
 func (s *Service) SetPictureFrom(ctx context.Context, who social.Identity, user social.User, place, id string) error {
 	c, err := s.Open(ctx, id, false)
 	if err != nil {
@@ -76,7 +77,8 @@ func (s *Service) SetPictureFrom(ctx context.Context, who social.Identity, user 
 	return err
 }
 
-// RemovePicture removes a picture from a profile, whose account is that of who as it is now.
+// RemovePicture removes an image from a profile. user is the current state of the authenticated
+// account.
 func (s *Service) RemovePicture(ctx context.Context, who social.Identity, user social.User, place Place) error {
 	if err := owns(who, user); err != nil {
 		return err
@@ -92,8 +94,8 @@ func owns(who social.Identity, user social.User) error {
 	return nil
 }
 
-// show writes the URL of a picture to the profile, together with further mutations, and ends
-// the former picture.
+// setURL writes an image's URL to the profile, together with further mutations, and deletes the
+// previous image.
 func (s *Service) show(ctx context.Context, user social.User, place Place, url string, ms []store.Mutation) (social.User, error) {
 	ms = append(ms, store.Mutation{
 		Key: schema.User(user.ID), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: place.field, Value: []byte(url)}},

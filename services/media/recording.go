@@ -16,8 +16,8 @@ import (
 	"grapevine/services/social"
 )
 
-// keepRecording keeps a video or sound without its metadata, and without tracks other than pictures and
-// sound. Detected is the type that the beginning of the file suggests; its tracks decide.
+// storeRecording stores video or audio without its metadata and data tracks. detected is the type
+// guessed from the start of the file; the tracks determine the final type.
 func (s *Service) keepRecording(ctx context.Context, m schema.Medium, detected string, r io.Reader) (social.Media, error) {
 	kind := played[detected]
 	file, size, err := s.spool(recordings.Clean(kind, r), s.cfg.MaxBytes)
@@ -61,8 +61,8 @@ func typeByTracks(kind string, info recordings.Info) string {
 	return kind
 }
 
-// videoPreview returns the first frame of a video. A video does without one if ffmpeg is missing, busy
-// for too long, or cannot decode it.
+// videoPreview returns the first frame of a video. There is no preview if ffmpeg is missing, is
+// busy for too long, or cannot decode the video.
 func (s *Service) videoPreview(ctx context.Context, m schema.Medium, file *os.File) (preview pictures.Picture) {
 	if s.cfg.FFmpeg == "" || m.Width == 0 {
 		return preview

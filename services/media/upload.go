@@ -20,19 +20,21 @@ import (
 
 const matroska = "video/x-matroska"
 
-// played are the containers of videos and sounds that browsers play, by what mimetype calls them.
+// playableTypes holds the video and audio containers that browsers play, keyed by their names in
+// the mimetype library.
 var played = map[string]string{
 	"video/mp4": "video/mp4", "video/webm": "video/webm", "video/quicktime": "video/quicktime", "video/ogg": "video/ogg",
 	"audio/mpeg": "audio/mpeg", "audio/ogg": "audio/ogg", "application/ogg": "audio/ogg", "audio/mp4": "audio/mp4", "audio/x-m4a": "audio/mp4",
 	"audio/aac": "audio/aac", "audio/flac": "audio/flac", "audio/wav": "audio/wav",
-	matroska: "video/webm", // what Chrome records H.264 in
+	matroska: "video/webm", // Chrome's container for H.264 recordings
 }
 
-// headBytes is how much of a file its type is told by.
+// headBytes is the number of bytes used to detect a file's type.
 const headBytes = 3072
 
-// Upload keeps what r has, up to its end, for a post of who. A picture is turned upright, freed
-// of what it tells besides, and gets a preview. Videos and sounds lose their metadata, too, and are measured.
+// Upload stores the content of r for use in one of the user's posts. An image is rotated upright,
+// stripped of metadata, and given a preview. Video and audio are also stripped of metadata, and are
+// measured.
 func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, description string) (social.Media, error) {
 	if who.Anonymous() {
 		return social.Media{}, social.Errorf(social.Unauthenticated, "log in to upload")
@@ -57,7 +59,7 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, r io.Reader, 
 	return s.keepRecording(ctx, m, kind, body)
 }
 
-// recognize returns the type of a file, by its beginning.
+// detectType detects the type of a file from its first bytes.
 func recognize(r *bufio.Reader) (string, error) {
 	head, err := r.Peek(headBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -86,8 +88,8 @@ func tooLarge(most int64) error {
 	return social.Errorf(social.TooLarge, "the file exceeds the limit of %d MiB; make it smaller", most>>20)
 }
 
-// spool writes an upload to a temporary file, which the caller discards. Clients may be slow and many, so
-// what they send does not wait in memory.
+// spool writes an upload to a temporary file, which the caller must discard. There may be many slow
+// clients, so uploads are not buffered in memory.
 func (s *Service) spool(r io.Reader, most int64) (file *os.File, size int64, err error) {
 	if file, err = os.CreateTemp(s.cfg.Dir, "upload-*"); err != nil {
 		return nil, 0, fmt.Errorf("store an upload: %w", err)
@@ -109,8 +111,8 @@ func discard(file *os.File) {
 	_ = os.Remove(file.Name())
 }
 
-// picture reads a picture of a type that pictures knows. Side, if it is not 0, bounds its width
-// and height.
+// picture reads an image of a type that package pictures supports. side, if not 0, is its maximum
+// width and height.
 func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side int) (pictures.Picture, error) {
 	file, size, err := s.spool(r, min(s.cfg.MaxBytes, maxPictureBytes))
 	if err != nil {
@@ -126,14 +128,14 @@ func (s *Service) picture(ctx context.Context, kind string, r io.Reader, side in
 	return p, err
 }
 
-// keepPicture makes a file of a picture and its preview.
+// storePicture stores an image and its preview as one file.
 func (s *Service) keepPicture(ctx context.Context, m schema.Medium, p pictures.Picture) (social.Media, error) {
 	m.Type, m.Size, m.Width, m.Height, m.BlurHash = p.Type, int64(len(p.Data)), p.Width, p.Height, p.BlurHash
 	m.PreviewType, m.PreviewSize = p.PreviewType, int64(len(p.Preview))
 	return s.add(ctx, m, io.MultiReader(bytes.NewReader(p.Data), bytes.NewReader(p.Preview)))
 }
 
-// add keeps the media that m describes. Content has the original, and then the preview.
+// add stores the media that m describes. content is the original followed by the preview.
 func (s *Service) add(ctx context.Context, m schema.Medium, content io.Reader) (social.Media, error) {
 	f, err := s.cfg.Files.Create(ctx, m.Owner, content, m.Size+m.PreviewSize)
 	if err != nil {

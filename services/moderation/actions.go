@@ -14,22 +14,23 @@ import (
 	"grapevine/store"
 )
 
-// Bounds on the further reports that an action resolves.
+// Limits on the related reports that an action also resolves.
 const (
 	maxAlike      = 200
 	maxAlikeBytes = store.MaxWrite / 2
 )
 
-// matter is what an action is on. Post and report may be zero.
+// target is the subject of an action. post and report may be zero.
 type matter struct {
 	user    social.User
 	address string
 	post    social.Post
-	deleted bool // the author has deleted the post, of which only id and author are known
+	deleted bool // the author has deleted the post, so only its id and author are known
 	report  social.Report
 }
 
-// maxExcerpt is how many characters of a removed post its author's notice quotes.
+// maxExcerpt is the number of characters of a removed post that are quoted in the notice to its
+// author.
 const maxExcerpt = 140
 
 // excerpt identifies the post that an action removes or rejects, since its author can no longer
@@ -52,7 +53,7 @@ func (m matter) excerpt(act social.Act) string {
 	return string(chars)
 }
 
-// Act does something to an account, a post or a report, and tells the owner.
+// Act performs a moderation action on an account, a post or a report, and notifies the owner.
 func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewAction) (social.Action, error) {
 	by, err := s.staff(ctx, who, social.RoleModerator)
 	if err != nil {
@@ -82,7 +83,7 @@ func (s *Service) Act(ctx context.Context, who social.Identity, n social.NewActi
 	})
 }
 
-// find reads what an action names.
+// find loads the target of an action.
 func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAction) (m matter, err error) {
 	if n.Report != "" {
 		if m.report, err = document[social.Report](ctx, s.Rows, schema.Report(social.ReportResolved, n.Report), schema.Report(social.ReportOpen, n.Report)); err != nil {
@@ -95,7 +96,7 @@ func (s *Service) find(ctx context.Context, who social.Identity, n social.NewAct
 			n.Post = cmp.Or(n.Post, m.report.Post)
 		}
 		if n.Action == social.ActRestore && n.User == "" && m.report.Kind == social.ReportAppeal {
-			n.Post = cmp.Or(n.Post, m.report.Post) // what the appeal is against, and not the account's standing
+			n.Post = cmp.Or(n.Post, m.report.Post) // restore the appealed post, not the account's standing
 		}
 	}
 	if n.Post != "" {
@@ -140,8 +141,8 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 	switch {
 	case held && a.Action == social.ActApprove:
 		a.Post, err = s.release(ctx, m.report)
-	case held && a.Action == social.ActRemove && a.Post == "": // its job ends below
-	case m.deleted && a.Action == social.ActRemove: // only its reports are left
+	case held && a.Action == social.ActRemove && a.Post == "": // its job is deleted below
+	case m.deleted && a.Action == social.ActRemove: // only its reports remain to be resolved
 	default:
 		w.Mutations, err = effect(*a, m)
 	}
@@ -167,16 +168,16 @@ func (s *Service) perform(ctx context.Context, a *social.Action, m matter, remem
 		s.Ended(ctx, a.User)
 	}
 	if held {
-		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // else it lapses
+		_ = s.Jobs.Delete(ctx, social.Identity{User: a.User}, m.report.Job) // otherwise it expires
 	}
 	if told && m.address != "" {
 		message := social.MailMessage{Template: social.MailModerated, To: m.address, Username: a.Username, Action: a.Action, Reason: a.Reason}
-		_ = s.Mail.Send(ctx, message) // the notice says the same
+		_ = s.Mail.Send(ctx, message) // the notice has the same information
 	}
 	return nil
 }
 
-// effect returns what an action changes about its account or post.
+// effect returns the mutations that an action applies to its account or post.
 func effect(a social.Action, m matter) ([]store.Mutation, error) {
 	standing := func(fields ...store.FieldValue) []store.Mutation {
 		return []store.Mutation{schema.Set(schema.User(a.User), fields...), schema.Reached(a.User, schema.ReachStanding)}
@@ -200,10 +201,10 @@ func effect(a social.Action, m matter) ([]store.Mutation, error) {
 		switch {
 		case a.Post != "":
 			return marked, nil
-		case m.user.Standing != social.Suspended: // one that is not known here stays
+		case m.user.Standing != social.Suspended: // keep a suspension that has not reached this node
 			return standing(schema.Flag(schema.FieldSilenced, false)), nil
 		}
-		// Log-ins from the other side of a split end, too.
+		// Also end logins from the other side of a network split.
 		return append(standing(schema.Flag(schema.FieldSilenced, false), schema.Flag(schema.FieldSuspended, false)), schema.NextGeneration(a.User, a.CreatedAt)), nil
 	case social.ActDelete:
 		if m.user.Standing == social.Pending {
@@ -224,8 +225,8 @@ func effect(a social.Action, m matter) ([]store.Mutation, error) {
 	return nil, social.InvalidField("action", "is not a valid moderation action")
 }
 
-// resolved returns the mutations that end the report which an action names, and others that it settles:
-// those of a post that is removed, of an account that is suspended, and of a sign-up that is approved.
+// resolved returns the mutations that resolve the report that an action names, and related reports:
+// those on a removed post, a suspended account or an approved sign-up.
 func (s *Service) resolved(ctx context.Context, a social.Action, named social.Report) (ms []store.Mutation, _ error) {
 	if named.State == social.ReportOpen {
 		ms = resolution(named, a)

@@ -35,7 +35,7 @@ func TestMembersReadAndChangeNothingOfModeration(t *testing.T) {
 		forbidden(w.AddFilter(w.ctx, w.bob, social.NewFilter{Phrase: "spam", Action: "block"}))
 		forbidden(w.Invite(w.ctx, w.bob, social.NewInvite{}))
 		forbidden(w.Invites(w.ctx, w.bob, firstPage))
-		// These take an admin.
+		// These require an admin.
 		forbidden(w.SetRole(w.ctx, w.mia, "@bob", social.RoleModerator))
 		forbidden(w.Configure(w.ctx, w.mia, social.SettingsPatch{NewcomerDays: new(1)}))
 		forbidden(w.Reset(w.ctx, w.mia, "@bob", true))
@@ -47,7 +47,7 @@ func TestSilenceAndSuspensionHideAnAccountUntilItIsRestored(t *testing.T) {
 		post := w.post(w.bob, "hello")
 		for _, step := range []struct {
 			act  social.Act
-			want string // whether others find the post and the profile, and how often log-ins have ended
+			want string // whether others find the post and the profile, and how often logins were revoked
 		}{{social.ActWarn, "true true 0"}, {social.ActSilence, "false true 0"}, {social.ActSuspend, "false false 1"}, {social.ActRestore, "true true 1"}} {
 			sure(w.act(w.mia, social.NewAction{Action: step.act, User: "@bob"}))
 			_, noPost := w.Posts.Get(w.ctx, w.eve, post)

@@ -15,11 +15,11 @@ import (
 	"grapevine/store"
 )
 
-// communityPatience is how long Community waits for an owner before it answers from memory.
+// communityTimeout is how long Community waits for an owner before it uses the cached value.
 const communityPatience = time.Second
 
-// Community returns the description of the community, which everybody may read. If no owner
-// answers, it returns the last one that this node has read. Callers must not modify it.
+// Community returns the community's public description. If no owner answers, it returns the last
+// one that this node has read. Callers must not modify it.
 func (s *Service) Community(ctx context.Context) (social.Community, error) {
 	last := s.community.Load()
 	if last == nil {
@@ -52,7 +52,7 @@ func (s *Service) readCommunity(ctx context.Context) (social.Community, error) {
 	return c, nil
 }
 
-// communityChange collects changes to members of social.Community. Each is a row, so that the
+// communityChange collects changes to fields of social.Community. Each field is a row, so that the
 // sides of a network split can change different ones.
 type communityChange struct {
 	members   []string
@@ -72,7 +72,7 @@ func (c *communityChange) setText(member string, value *string) {
 
 func tidy(s string) string { return strings.TrimSpace(text.Lines(s)) }
 
-// Describe changes the description of the community, as an admin, and returns all of it.
+// Describe changes the community's description and returns all of it. It requires an admin.
 func (s *Service) Describe(ctx context.Context, who social.Identity, patch social.CommunityPatch) (social.Community, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
 	if err != nil {
@@ -121,7 +121,7 @@ func (s *Service) contactUser(ctx context.Context, ref string) (string, error) {
 	return id, err
 }
 
-// SetCommunityPicture replaces the community's picture, as an admin. A nil file removes it.
+// SetCommunityPicture replaces the community's image. A nil file removes it. It requires an admin.
 func (s *Service) SetCommunityPicture(ctx context.Context, who social.Identity, file io.Reader) (social.Community, error) {
 	by, err := s.staff(ctx, who, social.RoleAdmin)
 	if err != nil {

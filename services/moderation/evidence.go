@@ -11,7 +11,7 @@ import (
 )
 
 // A report gets its own copies of the post's media, which share the blocks of the originals. So the
-// author deletes and edits as usual, and cannot tell from that whether the post was reported.
+// author can delete and edit as usual, and cannot infer that the post was reported.
 
 // preserve copies media for a report, and returns the fields of its row that name the copies.
 func (s *Service) preserve(ctx context.Context, report string, media []social.Media) ([]store.FieldValue, error) {
@@ -30,8 +30,8 @@ func (s *Service) preserve(ctx context.Context, report string, media []social.Me
 	return []store.FieldValue{{ID: schema.FieldEvidence, Value: schema.Document(copies)}}, nil
 }
 
-// File returns the id of the file that who, a moderator, gets for media that others cannot load: the
-// copy that an open report has, or else the original, whose owner may be hidden.
+// File returns the id of the file to serve to a moderator for media that others cannot load: an
+// open report's copy, or else the original, whose owner may be hidden.
 func (s *Service) File(ctx context.Context, who social.Identity, media string) (string, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return "", err
@@ -43,17 +43,17 @@ func (s *Service) File(ctx context.Context, who social.Identity, media string) (
 	return cmp.Or(c.copies[media], media), err
 }
 
-// complaint is an open report with the ids of its copies of media, by those of the originals.
+// complaint is an open report with the ids of its media copies, keyed by the ids of the originals.
 type complaint struct {
 	social.Report
 	copies map[string]string
 }
 
-// complaintsAtOnce bounds a scan of reports.
+// complaintsAtOnce is the number of reports read per scan.
 const complaintsAtOnce = 100
 
-// complaint returns the first matching open complaint that who may read, among those in the slot of a
-// post or a file, which may be deleted. It returns the zero complaint if there is none.
+// complaint returns the first matching open complaint that the user may read, among those in the
+// slot of a post or a file, which may be deleted. It returns the zero complaint if there is none.
 func (s *Service) complaint(ctx context.Context, who social.Identity, beside string, matches func(complaint) bool) (complaint, error) {
 	if _, ok := social.SlotOf(beside); !ok {
 		return complaint{}, nil

@@ -10,15 +10,15 @@ import (
 	"grapevine/store"
 )
 
-// A post that is held is no post yet, so nothing can show it. It is a job of its author, which keeps
-// its media and which the author sees and can delete; a report with the job's id leads to it.
+// A held post is not stored as a post, so nothing can show it. It is a job of its author, which
+// keeps its media and which the author can see and delete. A report refers to it by the job's id.
 
 const (
 	heldFor = 30 * 24 * time.Hour
-	maxHeld = 20 // posts of an account
+	maxHeld = 20 // held posts per account
 )
 
-// Hold keeps a post that was refused with social.ErrReview for the moderators.
+// Hold queues a post that failed with social.ErrReview for review by moderators.
 func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPost) (social.Job, error) {
 	u, err := s.Users.Get(ctx, who.User)
 	if err != nil {
@@ -47,12 +47,12 @@ func (s *Service) Hold(ctx context.Context, who social.Identity, n social.NewPos
 	return job, err
 }
 
-// Lapse does the job of a post that nobody has decided.
+// Lapse handles the job of a held post that no moderator has decided on, by failing it.
 func (s *Service) Lapse(context.Context, social.Identity, social.LeasedJob) (any, error) {
 	return nil, social.Errorf(social.Forbidden, "no moderator has approved the post")
 }
 
-// release publishes the post of a report, once, and returns its id.
+// release publishes the held post of a report, at most once, and returns its id.
 func (s *Service) release(ctx context.Context, r social.Report) (string, error) {
 	author := social.Identity{User: r.User}
 	job, err := s.Jobs.Get(ctx, author, r.Job)
@@ -66,7 +66,7 @@ func (s *Service) release(ctx context.Context, r social.Report) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	n.Key = "\x00" + job.ID // no client can send it
+	n.Key = "\x00" + job.ID // a key that no client can send
 	p, err := s.Posts.Approve(ctx, author, n)
 	return p.ID, err
 }

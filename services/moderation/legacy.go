@@ -32,8 +32,8 @@ func (s *Service) Recount(ctx context.Context) {
 	}
 }
 
-// recount has fan-out look again at each account in the log that is still silenced or suspended. A
-// setting without content records that it was done.
+// recount makes fan-out reprocess each account in the log that is still silenced or suspended. An
+// empty setting records that it has run.
 func (s *Service) recount(ctx context.Context) error {
 	done := schema.Setting("recounted")
 	if _, err := s.Rows.Get(ctx, done); !errors.Is(err, store.ErrNotFound) {

@@ -1,6 +1,6 @@
-// Package moderation lets a community govern itself: members report, moderators act, and those
-// concerned are told and may answer. Every act is one write together with its entry in the audit log.
-// DESIGN.md says what a split does to it.
+// Package moderation implements community moderation: members report, moderators act, and the
+// affected users are notified and may appeal. Each action is written atomically with its audit log
+// entry. DESIGN.md describes the behaviour during a network split.
 package moderation
 
 import (
@@ -18,21 +18,22 @@ import (
 	"grapevine/store"
 )
 
-// Jobs is what the service needs of services/jobs, which keeps the posts that are held.
+// Jobs is the part of services/jobs used to store held posts.
 type Jobs interface {
 	Order(ctx context.Context, who social.Identity, in social.NewJob, files []string) (social.Job, error)
 	Get(ctx context.Context, who social.Identity, id string) (social.Job, error)
 	Delete(ctx context.Context, who social.Identity, id string) error
 }
 
-// Media is what the service needs of services/media, which keeps the evidence of reports and the community's picture.
+// Media is the part of services/media used to store the evidence of reports and the community's
+// image.
 type Media interface {
 	UploadCommunityPicture(ctx context.Context, r io.Reader) (social.Media, error)
 	Preserve(ctx context.Context, id, report string) (string, error)
 }
 
 // Service implements moderation. All its fields are required. It is safe for concurrent use. The
-// bounds that the tags of its inputs state are the caller's to check.
+// caller must check the limits declared in the struct tags of its inputs.
 type Service struct {
 	Rows   store.Rows
 	Users  *users.Service
@@ -41,23 +42,23 @@ type Service struct {
 	Jobs   Jobs
 	Media  Media
 	Mail   users.Mail
-	// Ended is called after the tokens of an account were ended.
+	// Ended is called after an account's tokens were revoked.
 	Ended func(ctx context.Context, user string)
 	Now   func() time.Time
 
-	community atomic.Pointer[social.Community] // as it was last read
+	community atomic.Pointer[social.Community] // the last value read
 }
 
-// staff is somebody who may moderate.
+// staff is a user who may moderate.
 type staff struct {
 	id, name string
 	rank     int
 }
 
-// operator is whoever has the cluster's secret, and stands above admins.
+// operator is the holder of the cluster secret, and outranks admins.
 var operator = staff{id: "operator", rank: social.RoleAdmin.Rank() + 1}
 
-// staff returns who, or Forbidden unless the account has a role or a higher one.
+// staff returns the user as staff, or Forbidden unless the account has at least the given role.
 func (s *Service) staff(ctx context.Context, who social.Identity, least social.Role) (staff, error) {
 	if who.User == social.Operators {
 		return operator, nil
@@ -69,7 +70,7 @@ func (s *Service) staff(ctx context.Context, who social.Identity, least social.R
 	return staff{u.ID, u.Username, u.Role.Rank()}, err
 }
 
-// over fails with Forbidden unless somebody stands above an account.
+// checkOutranks fails with Forbidden unless by has a higher rank than the account.
 func (by staff) over(u social.User) error {
 	if by.rank <= u.Role.Rank() {
 		return social.Errorf(social.Forbidden, "@%s has the %s role; ask someone with a higher role, or the operator", u.Username, u.Role)
@@ -83,20 +84,21 @@ func (s *Service) newID(beside string) string {
 	return social.NewID(slot, s.Now())
 }
 
-// entry begins an entry of the log, in the slot of an id.
+// entry creates an audit log entry in the slot of an id.
 func (s *Service) entry(by staff, act social.Act, beside, reason string) social.Action {
 	id := s.newID(beside)
 	return social.Action{ID: id, Action: act, CreatedAt: social.TimeOf(id), Moderator: by.id, ModeratorName: by.name, Reason: reason}
 }
 
-// entryOn begins an entry about an account.
+// entryOn creates an audit log entry about an account.
 func (s *Service) entryOn(by staff, act social.Act, u social.User, reason string) social.Action {
 	a := s.entry(by, act, u.ID, reason)
 	a.User, a.Username = u.ID, u.Username
 	return a
 }
 
-// commit makes the changes of an action and logs it. When it returns, all owners in reach have both.
+// commit writes the changes of an action and its log entry. When it returns, all reachable owners
+// have both.
 func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutation) error {
 	if err := schema.WriteEverywhere(ctx, s.Rows, store.Write{Serial: true, Mutations: append(ms, schema.Logging(a))}); err != nil {
 		return fmt.Errorf("%s: %w", a.Action, schema.Behind(err))
@@ -104,7 +106,7 @@ func (s *Service) commit(ctx context.Context, a social.Action, ms ...store.Mutat
 	return nil
 }
 
-// document reads the first of some rows that exists, or returns NotFound.
+// document decodes the first of the rows that exists, or returns NotFound.
 func document[T any](ctx context.Context, rows store.Rows, keys ...store.Key) (none T, _ error) {
 	found, err := schema.Surely(ctx, rows, keys...)
 	if err != nil {
@@ -122,7 +124,7 @@ func missing(k store.Key) error {
 	return social.Errorf(social.NotFound, "there is no %s %.40q", schema.KindOf(k.Family).Name, schema.Last(k))
 }
 
-// Log lists what moderators have done, newest first. It does not tell who of reports on who.
+// Log lists moderation actions, newest first. It does not reveal reports about the requesting user.
 func (s *Service) Log(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.Action], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Action]{}, store.Coverage{}, err
@@ -138,13 +140,14 @@ func (s *Service) Log(ctx context.Context, who social.Identity, cut social.PageR
 	return page, coverage, err
 }
 
-// User returns an account, also one that is hidden from everybody else.
+// User returns an account, even if it is hidden from everyone else.
 func (s *Service) User(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	_, u, err := s.facing(ctx, who, social.RoleModerator, ref)
 	return u, err
 }
 
-// facing returns who, who must have a role, and the account of a ref.
+// staffAndUser returns the requesting user, who must have at least the given role, and the account
+// that ref names.
 func (s *Service) facing(ctx context.Context, who social.Identity, least social.Role, ref string) (staff, social.User, error) {
 	by, err := s.staff(ctx, who, least)
 	if err != nil {
@@ -154,8 +157,9 @@ func (s *Service) facing(ctx context.Context, who social.Identity, least social.
 	return by, u, err
 }
 
-// SetRole gives an account a role. Only the operator changes that of an admin, except that an admin
-// may step down: otherwise one admin could demote another, and then suspend or reset the account.
+// SetRole sets an account's role. Only the operator can change an admin's role, except that an
+// admin may step down. Otherwise one admin could demote another, and then suspend or reset the
+// account.
 func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, role social.Role) (social.User, error) {
 	by, u, err := s.facing(ctx, who, social.RoleAdmin, ref)
 	if err == nil && u.ID != by.id && u.Role != role {
@@ -171,8 +175,8 @@ func (s *Service) SetRole(ctx context.Context, who social.Identity, ref string, 
 	return u, s.commit(ctx, s.entryOn(by, social.ActRole, u, string(role)), schema.Set(schema.User(u.ID), field))
 }
 
-// Reset returns a code that sets a new password for an account, whose owner gets a notice. With
-// unlock it also ends two-factor log-in, which takes an admin.
+// Reset returns a password reset code for an account, and sends its owner a notice. With unlock,
+// the code also disables two-factor login, which requires an admin.
 func (s *Service) Reset(ctx context.Context, who social.Identity, ref string, unlock bool) (social.ResetCode, error) {
 	least, reason := social.RoleModerator, "a password reset code"
 	if unlock {

@@ -14,11 +14,11 @@ import (
 	"grapevine/store"
 )
 
-// maxComment bounds the characters of a report's comment.
+// maxComment is the maximum length of a report's comment in characters.
 const maxComment = 2000
 
-// Report complains to the moderators of a post that who may see, or of an account. While who's
-// report of the same is open, it returns that.
+// Report reports an account, or a post that the user may see, to the moderators. If the user
+// already has an open report on the same target, it returns that one.
 func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewReport) (social.Report, error) {
 	r := social.Report{Kind: social.ReportComplaint, Reporter: who.User, Reason: n.Reason, Comment: text.Lines(n.Comment)}
 	var media []social.Media
@@ -57,7 +57,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	return s.file(ctx, u, r, evidence...)
 }
 
-// show gives a report a copy of a post, which its author may change or delete.
+// attachPost copies a post into a report, since its author may change or delete it.
 func show(r *social.Report, p social.Post) {
 	r.Text = strings.TrimSpace(strings.Join(p.Texts(), "\n"))
 	for _, m := range p.Media {
@@ -75,7 +75,7 @@ func (s *Service) file(ctx context.Context, u social.User, r social.Report, fiel
 	return r, nil
 }
 
-// open returns the open reports to which rows under an account lead.
+// open returns the open reports that an account's index rows refer to.
 func (s *Service) open(ctx context.Context, under store.Range) (found []social.Report, _ error) {
 	entries, err := s.Rows.Scan(ctx, under)
 	if err != nil || len(entries) == 0 {
@@ -94,7 +94,7 @@ func (s *Service) open(ctx context.Context, under store.Range) (found []social.R
 	return found, err
 }
 
-// resolution returns the mutations that end a report. Its copy of a post goes.
+// resolution returns the mutations that resolve a report and delete its copy of the post.
 func resolution(r social.Report, by social.Action) []store.Mutation {
 	r.State, r.Outcome, r.Text, r.Media = social.ReportResolved, &by, "", nil
 	return []store.Mutation{
@@ -103,13 +103,13 @@ func resolution(r social.Report, by social.Action) []store.Mutation {
 	}
 }
 
-// against reports whether r is a complaint about who. To who it does not exist, whatever their role:
-// its words may identify the reporter.
+// against reports whether r is a complaint about the user. It is hidden from that user, whatever
+// their role, because its text may identify the reporter.
 func against(r social.Report, who social.Identity) bool {
 	return r.Kind == social.ReportComplaint && r.User == who.User
 }
 
-// Reports lists the reports in a state, newest first, without complaints about who.
+// Reports lists the reports in a state, newest first, without complaints about the requesting user.
 func (s *Service) Reports(ctx context.Context, who social.Identity, state string, cut social.PageRequest) (social.Page[social.Report], store.Coverage, error) {
 	if _, err := s.staff(ctx, who, social.RoleModerator); err != nil {
 		return social.Page[social.Report]{}, store.Coverage{}, err
@@ -117,7 +117,7 @@ func (s *Service) Reports(ctx context.Context, who social.Identity, state string
 	return schema.Documents(ctx, s.Rows, schema.Report(state, ""), cut, func(r social.Report) bool { return against(r, who) })
 }
 
-// Appeal answers an action that who was told of, once.
+// Appeal appeals an action that the user was notified of. Each action can be appealed once.
 func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answer string) (social.Report, error) {
 	if !text.Seen(answer) {
 		return social.Report{}, social.InvalidField("text", "must not be blank")
@@ -134,7 +134,7 @@ func (s *Service) Appeal(ctx context.Context, who social.Identity, action, answe
 		return social.Report{}, err
 	}
 	if a.Action == social.ActSilence || a.Action == social.ActSuspend {
-		a.Post = "" // it was only the occasion
+		a.Post = "" // the action was on the account, not the post
 	}
 	slot, _ := social.SlotOf(u.ID)
 	r, err := s.file(ctx, u, social.Report{

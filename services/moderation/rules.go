@@ -15,7 +15,7 @@ import (
 	"grapevine/store"
 )
 
-// Settings returns the settings of the community, which everybody may know.
+// Settings returns the community's settings, which are public.
 func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 	return s.Policy.Settings(ctx)
 }
@@ -32,7 +32,7 @@ func (s *Service) Configure(ctx context.Context, who social.Identity, patch soci
 	return s.Settings(ctx)
 }
 
-// Filters lists the filters by their phrases.
+// Filters lists the filters, ordered by phrase.
 func (s *Service) Filters(ctx context.Context, who social.Identity) ([]social.Filter, error) {
 	_, all, err := s.filters(ctx, who)
 	slices.SortFunc(all, func(a, b social.Filter) int { return strings.Compare(a.Phrase, b.Phrase) })
@@ -48,7 +48,8 @@ func (s *Service) filters(ctx context.Context, who social.Identity) (staff, []so
 	return by, all, err
 }
 
-// AddFilter keeps a phrase out of what is written from now on. It replaces a filter of the same phrase.
+// AddFilter filters a phrase in everything that is written from now on. It replaces any filter with
+// the same phrase.
 func (s *Service) AddFilter(ctx context.Context, who social.Identity, n social.NewFilter) (social.Filter, error) {
 	n.Phrase = strings.TrimSpace(n.Phrase)
 	f := social.Filter{ID: social.DerivedID(0, time.UnixMilli(0), text.Word(n.Phrase)), NewFilter: n}
@@ -78,7 +79,7 @@ func (s *Service) RemoveFilter(ctx context.Context, who social.Identity, id stri
 	return s.commit(ctx, s.entry(by, social.ActRemoveFilter, social.Operators, all[i].Phrase), store.Mutation{Key: schema.Filter(id), Op: store.Remove})
 }
 
-// Invite makes an invitation.
+// Invite creates an invitation.
 func (s *Service) Invite(ctx context.Context, who social.Identity, n social.NewInvite) (social.Invite, error) {
 	by, err := s.staff(ctx, who, social.RoleModerator)
 	if err != nil {
@@ -112,7 +113,7 @@ func (s *Service) Invites(ctx context.Context, who social.Identity, cut social.P
 	return s.Policy.Invites(ctx, cut)
 }
 
-// EndInvite removes an invitation. Accounts that were made with it stay.
+// EndInvite deletes an invitation. Accounts that were created with it are unaffected.
 func (s *Service) EndInvite(ctx context.Context, who social.Identity, code string) error {
 	by, err := s.staff(ctx, who, social.RoleModerator)
 	if err != nil {

@@ -24,7 +24,7 @@ type world struct {
 	ctx                context.Context
 	rows               *servicetest.Store
 	ada, mia, bob, eve social.Identity
-	ended              []string // accounts whose log-ins were ended
+	ended              []string // accounts whose logins were revoked
 }
 
 var (
@@ -53,7 +53,7 @@ func inWorld(t *testing.T, test func(*world)) {
 	})
 }
 
-// tick lets time pass, so that ids are in the order in which things are done.
+// tick advances time, so that ids are in the order of the operations.
 func tick() { time.Sleep(time.Second) }
 
 // sure returns the result of a call that must succeed.
@@ -77,15 +77,15 @@ func (w *world) report(who social.Identity, n social.NewReport) social.Report {
 	return sure(w.Report(w.ctx, who, n))
 }
 
-// act gives an action a reason, and does it.
+// act performs an action with a default reason.
 func (w *world) act(who social.Identity, n social.NewAction) (social.Action, error) {
 	tick()
 	n.Reason = "the rules"
 	return w.Act(w.ctx, who, n)
 }
 
-// queue returns the reasons of the reports that who finds in a state, newest first. It reads them
-// one by one.
+// queue returns the reasons of the reports in a state that the user can see, newest first. It reads
+// them one by one.
 func (w *world) queue(who social.Identity, state string) (reasons []string) {
 	w.t.Helper()
 	for cut := (social.PageRequest{Limit: 1}); ; {
@@ -123,7 +123,7 @@ func (w *world) fails(kind social.Kind) func(results ...any) {
 	}
 }
 
-// shows compares values with what they should look like.
+// wantText compares the formatted values with want.
 func (w *world) shows(want string, got ...any) {
 	w.t.Helper()
 	if is := strings.TrimSpace(fmt.Sprintln(got...)); is != want {

@@ -54,7 +54,7 @@ type Config struct {
 	Posts     Posts
 	Users     Directory
 	Relations Relations
-	// Screen refuses texts that the community does not allow. Nil refuses none.
+	// Screen rejects texts that the community does not allow. Nil allows all.
 	Screen func(ctx context.Context, field string, texts ...string) error
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time

@@ -26,12 +26,13 @@ const (
 	maxName = 60   // characters
 	maxURLs = 2000 // bytes of the website, and of all redirect URIs together
 
-	// unusedLife is how long an app lasts that is not in use. It is in use once an account has
+	// unusedLife is the lifetime of an app that is not in use. An app is in use once an account has
 	// authorized it, or if it uses its credentials when it is older than trial.
 	unusedLife = 30 * 24 * time.Hour
 	trial      = 24 * time.Hour
 
-	// A registration removes up to sweepApps expired apps, more than it adds, within sweepTime.
+	// Each registration removes up to sweepApps expired apps, within sweepTime, so it removes more
+	// than it adds.
 	sweepApps = 4
 	sweepTime = time.Second
 	sweepRows = 1000 // revocations of one app
@@ -50,7 +51,7 @@ type App struct {
 	Name         string        `json:"name"`
 	Website      string        `json:"website,omitempty"`
 	RedirectURIs []string      `json:"redirect_uris"`
-	Scopes       social.Scopes `json:"scopes"` // the most that it may ask for
+	Scopes       social.Scopes `json:"scopes"` // the scopes that it may request
 	SecretHash   string        `json:"secret_hash"`
 
 	inUse bool
@@ -70,7 +71,7 @@ func (s *Service) Register(ctx context.Context, n NewApp) (app App, secret strin
 	if _, err := s.cfg.Rows.Write(ctx, w); err != nil {
 		return App{}, "", fmt.Errorf("write app: %w", err)
 	}
-	_ = s.sweep(ctx) // the next registration tries again
+	_ = s.sweep(ctx) // the next registration retries
 	return app, secret, nil
 }
 
@@ -101,7 +102,8 @@ func validate(n NewApp) (app App, err error) {
 
 func isWeb(u *url.URL) bool { return u.Scheme == "http" || u.Scheme == "https" }
 
-// printable reports whether a text can be shown on the consent page without disturbing what is around it.
+// printable reports whether a text can be shown on the consent page without affecting the
+// surrounding text.
 func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Bidi_Control) })
 }
@@ -129,7 +131,8 @@ func (s *Service) App(ctx context.Context, id string) (App, error) {
 	})
 }
 
-// Client returns the app that has a client_id and a secret. The error for wrong ones is InvalidClient.
+// Client returns the app with this client_id and secret. If they are wrong, the error is
+// InvalidClient.
 func (s *Service) Client(ctx context.Context, id, secret string) (App, error) {
 	app, err := s.App(ctx, id)
 	if social.KindOf(err) == social.NotFound || err == nil && subtle.ConstantTimeCompare([]byte(hash(secret)), []byte(app.SecretHash)) != 1 {
@@ -141,14 +144,14 @@ func (s *Service) Client(ctx context.Context, id, secret string) (App, error) {
 	return app, err
 }
 
-// noteUse keeps an app that uses its credentials after its first day.
+// noteUse makes an app permanent if it uses its credentials after its first day.
 func (s *Service) noteUse(ctx context.Context, app App) {
 	if s.age(app.ID) > trial {
 		_ = s.keep(ctx, app) // the next use tries again
 	}
 }
 
-// keep makes an app permanent. It writes another row than the one that sweep removes, so the
+// keep makes an app permanent. It writes a different row from the one that sweep removes, so the
 // two cannot conflict.
 func (s *Service) keep(ctx context.Context, app App) error {
 	if app.inUse {
@@ -198,15 +201,15 @@ func (s *Service) remove(ctx context.Context, id string) error {
 	for _, e := range revoked {
 		w.Mutations = append(w.Mutations, store.Mutation{Key: e.Key, Op: store.Remove})
 	}
-	if len(revoked) < sweepRows { // else the next sweep goes on
+	if len(revoked) < sweepRows { // otherwise the next sweep continues
 		w.Mutations = append(w.Mutations, store.Mutation{Key: schema.NewApp(id), Op: store.Remove})
 	}
 	_, err = s.cfg.Rows.Write(ctx, w)
 	return err
 }
 
-// allowed returns the scopes that a request names, which the app must have registered. Without any
-// it returns read or, for an app that may not read, the app's own.
+// allowed returns the requested scopes, which the app must have registered. The default is read or,
+// for an app without that scope, all of the app's scopes.
 func (app App) allowed(list string) (social.Scopes, error) {
 	scopes, err := social.ParseScopes("scope", list)
 	switch {

@@ -12,10 +12,10 @@ import (
 	"grapevine/services/users"
 )
 
-// codeLife is how long a code is valid (RFC 6749, 4.1.2), and so is a ticket.
+// codeLife is the lifetime of a code (RFC 6749, 4.1.2) and of a ticket.
 const codeLife = 10 * time.Minute
 
-// AuthorizationRequest has the parameters with which an app sends somebody to the consent page.
+// AuthorizationRequest holds the parameters with which an app sends a user to the consent page.
 type AuthorizationRequest struct {
 	ResponseType, ClientID, RedirectURI, Scope string
 	CodeChallenge, CodeChallengeMethod         string
@@ -29,7 +29,7 @@ type Authorization struct {
 	challenge   string
 }
 
-// Authorize checks a request for a code. The error for one that is wrong is an Error.
+// Authorize validates a request for a code. An invalid request results in an Error.
 func (s *Service) Authorize(ctx context.Context, r AuthorizationRequest) (Authorization, error) {
 	app, err := s.App(ctx, r.ClientID)
 	digest, malformed := encoding.DecodeString(r.CodeChallenge)
@@ -54,14 +54,14 @@ func (s *Service) Authorize(ctx context.Context, r AuthorizationRequest) (Author
 	return Authorization{App: app, RedirectURI: r.RedirectURI, Scopes: scopes, challenge: r.CodeChallenge}, err
 }
 
-// Credentials are what somebody enters to log in.
+// Credentials holds what a user enters to log in.
 type Credentials struct {
 	Name, Password string // the name is a username or an e-mail address
 	Code           string // of the second factor
 	Ticket         string // of an earlier Consent, in place of Name and Password
 }
 
-// Consent is the outcome of a log-in on the consent page.
+// Consent is the outcome of a login on the consent page.
 type Consent struct {
 	User string
 	Code string // for the app
@@ -69,7 +69,8 @@ type Consent struct {
 	Ticket string
 }
 
-// Consent logs in and gives the account's consent to an authorization. Its errors are those of a log-in.
+// Consent logs in and records the account's consent to an authorization. It returns the same errors
+// as a login.
 func (s *Service) Consent(ctx context.Context, a Authorization, c Credentials) (Consent, error) {
 	who, err := s.firstFactor(ctx, a, c)
 	if err != nil {
@@ -77,7 +78,7 @@ func (s *Service) Consent(ctx context.Context, a Authorization, c Credentials) (
 	}
 	if err := s.cfg.Users.CheckCode(ctx, who, c.Code); err != nil {
 		if e, ok := errors.AsType[*social.Error](err); ok && e.Kind == social.Unauthenticated && e.Field == "" {
-			return Consent{}, err // the password is no longer good
+			return Consent{}, err // the password is no longer valid
 		}
 		return Consent{Ticket: s.seal("ticket", who, a)}, err
 	}
@@ -112,11 +113,13 @@ func (s *Service) unseal(kind, sealed string, a Authorization) (who social.Ident
 	return social.Identity{User: f[0], TokenID: f[1], Generation: f[2], Scopes: social.Scopes(f[3])}, true
 }
 
-// validVerifier matches a PKCE verifier (RFC 7636, 4.1). A shorter one could be found from its challenge.
+// validVerifier matches a PKCE verifier (RFC 7636, 4.1). A shorter one could be guessed from its
+// challenge.
 var validVerifier = regexp.MustCompile(`^[A-Za-z0-9._~-]{43,128}$`)
 
-// Exchange returns the token for a code, once. A second use revokes that token, since either use may be
-// a thief's (RFC 6749, 4.1.2). The verifier is empty unless the app sent a PKCE challenge.
+// Exchange exchanges a code for a token, once. A second use revokes that token, since either use
+// may come from an attacker (RFC 6749, 4.1.2). The verifier is empty unless the app sent a PKCE
+// challenge.
 func (s *Service) Exchange(ctx context.Context, app App, code, redirectURI, verifier string) (Token, error) {
 	if code == "" || redirectURI == "" {
 		return Token{}, errorf(InvalidRequest, "send code, and the redirect_uri for which it was issued")

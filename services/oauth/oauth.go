@@ -1,6 +1,6 @@
 // Package oauth is the OAuth 2 authorization server: it registers apps, and issues and revokes
-// their tokens. It knows no HTTP. Passwords, and the tokens that act for an account, belong to
-// services/users. DESIGN.md explains how every step works on any node.
+// their tokens. It is independent of HTTP. Passwords and account tokens belong to services/users.
+// DESIGN.md explains how every step works on any node.
 package oauth
 
 import (
@@ -64,7 +64,7 @@ const (
 	AccessDenied            = "access_denied"
 )
 
-// Error is an error that the protocol has a code for.
+// Error is an error with an OAuth error code.
 type Error struct {
 	Code        string
 	Description string
@@ -78,8 +78,8 @@ func errorf(code, format string, args ...any) error {
 
 var encoding = base64.RawURLEncoding.Strict()
 
-// sign returns fields, which contain no line breaks, with a signature. The signature also covers the
-// bound values, which the result does not contain: whoever verifies it must know them.
+// sign returns fields, which must not contain line breaks, with a signature. The signature also
+// covers the bound values, which are not in the result, so the verifier must know them.
 func (s *Service) sign(fields []string, bound ...string) string {
 	payload := encoding.EncodeToString([]byte(strings.Join(fields, "\n")))
 	return payload + "." + s.signature(payload, bound)
@@ -113,5 +113,5 @@ func (s *Service) newID(beside string) string {
 	return social.NewID(slot, s.cfg.Now())
 }
 
-// age returns how long ago an id was made.
+// age returns how long ago an id was created.
 func (s *Service) age(id string) time.Duration { return s.cfg.Now().Sub(social.TimeOf(id)) }

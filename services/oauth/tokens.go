@@ -36,7 +36,7 @@ func (s *Service) grant(ctx context.Context, app App, who social.Identity, scope
 	return s.token(text, who.User, scopes), nil
 }
 
-// asGrantError turns the refusal of a log-in into InvalidGrant.
+// asGrantError converts a rejected login to InvalidGrant.
 func asGrantError(err error) error {
 	if kind := social.KindOf(err); kind == social.Unauthenticated || kind == social.Forbidden {
 		return errorf(InvalidGrant, "%v", err)
@@ -44,7 +44,8 @@ func asGrantError(err error) error {
 	return err
 }
 
-// PasswordGrant logs in, under the rules and limits of any other log-in, and returns a token for an app.
+// PasswordGrant logs in, with the same rules and limits as any other login, and returns a token for
+// an app.
 func (s *Service) PasswordGrant(ctx context.Context, app App, scope string, c Credentials) (Token, error) {
 	if c.Name == "" || c.Password == "" {
 		return Token{}, errorf(InvalidRequest, "send username and password")
@@ -65,8 +66,9 @@ func (s *Service) PasswordGrant(ctx context.Context, app App, scope string, c Cr
 	return token, asGrantError(err)
 }
 
-// SignUp creates an account for the app of a client token, and returns a token with the same scopes.
-// The e-mail address may be empty. If the account waits for approval, so does the token.
+// SignUp creates an account for the app of a client token, and returns a token with the same
+// scopes. The e-mail address may be empty. If the account needs approval, the token works only
+// after that.
 func (s *Service) SignUp(ctx context.Context, client social.Identity, n social.NewUser, address string) (Token, error) {
 	if client.App == "" || !client.Anonymous() {
 		return Token{}, social.Errorf(social.Forbidden, "signing up needs the app's own token; get one with the grant client_credentials")
@@ -86,7 +88,8 @@ func (s *Service) SignUp(ctx context.Context, client social.Identity, n social.N
 	return s.grant(ctx, app, who, client.Scopes)
 }
 
-// ClientGrant returns a client token: one that an app has for itself. Nothing is stored.
+// ClientGrant returns a client token, which identifies an app without an account. Nothing is
+// stored.
 func (s *Service) ClientGrant(app App, scope string) (Token, error) {
 	scopes, err := app.allowed(scope)
 	if err != nil {
@@ -95,7 +98,7 @@ func (s *Service) ClientGrant(app App, scope string) (Token, error) {
 	return s.token(social.ClientTokenPrefix+s.sign([]string{app.ID, s.newID(app.ID), string(scopes)}, "client"), "", scopes), nil
 }
 
-// claims returns what a token of any kind says, and false if the cluster did not issue it.
+// claims returns the identity in a token of any kind, and false if the cluster did not issue it.
 func (s *Service) claims(token string) (who social.Identity, ok bool) {
 	signed, isClient := strings.CutPrefix(token, social.ClientTokenPrefix)
 	if !isClient {
@@ -110,8 +113,8 @@ func (s *Service) claims(token string) (who social.Identity, ok bool) {
 
 var errBadToken = social.Errorf(social.Unauthenticated, "the access token is not valid; get a new one")
 
-// AuthenticateClient returns the identity of a client token, which is anonymous. The error for one
-// that is not valid is Unauthenticated.
+// AuthenticateClient returns the identity of a client token, which is anonymous. It fails with
+// Unauthenticated if the token is invalid.
 func (s *Service) AuthenticateClient(ctx context.Context, token string) (social.Identity, error) {
 	who, ok := s.claims(token)
 	if !ok || !who.Anonymous() {
@@ -132,7 +135,7 @@ func (s *Service) AuthenticateClient(ctx context.Context, token string) (social.
 	return who, nil
 }
 
-// Revoke ends a token of an app on all nodes. A token that is not valid is no error (RFC 7009).
+// Revoke revokes an app's token on all nodes. An invalid token is not an error (RFC 7009).
 func (s *Service) Revoke(ctx context.Context, app App, token string) error {
 	who, ok := s.claims(token)
 	switch {

@@ -14,11 +14,11 @@ import (
 	"grapevine/store"
 )
 
-// abandonedAfter is how long a claim to a name holds without a bucket, for example because a
-// node died while it made the bucket.
+// abandonedAfter is how long a claim to a name stays valid without a bucket, for example because a
+// node crashed while creating the bucket.
 const abandonedAfter = time.Minute
 
-// Errors that the object store's clients know by names of their own. All are *social.Error.
+// Errors for which the object store's clients have their own error codes. All are *social.Error.
 var (
 	ErrNoBucket = social.Errorf(social.NotFound, "there is no such bucket")
 	ErrTaken    = social.Errorf(social.Conflict, "another account has a bucket with this name; choose another")
@@ -30,8 +30,8 @@ var (
 	ErrLongKey  = social.InvalidField("key", "must have at most %d bytes", social.MaxObjectKey)
 )
 
-// CreateBucket makes a bucket of owner, or fails with ErrTaken, ErrYours or ErrBuckets.
-// Fields are those of its row, as for SetBucket.
+// CreateBucket creates a bucket for owner, or fails with ErrTaken, ErrYours or ErrBuckets. fields
+// are set on its row, as in SetBucket.
 func (s *Service) CreateBucket(ctx context.Context, owner, name string, fields []store.FieldValue) error {
 	n, err := s.cfg.Rows.Count(ctx, schema.Of(schema.FamilyBucket, owner, "", false, social.MaxBuckets))
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *Service) claim(ctx context.Context, owner, name string) error {
 		}
 		first, _ := row.First()
 		if string(first.Value) == owner {
-			return nil // of an attempt that was interrupted, or of a bucket that exists
+			return nil // claimed by an interrupted attempt, or by an existing bucket
 		}
 		if s.cfg.Now().Sub(first.Time.Time()) < abandonedAfter {
 			return ErrTaken
@@ -87,7 +87,7 @@ func (s *Service) claim(ctx context.Context, owner, name string) error {
 	}
 }
 
-// release ends a claim to a name.
+// release releases a claim to a name.
 func (s *Service) release(ctx context.Context, name string, claim crdt.Birth) error {
 	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 		{Key: schema.BucketName(name), Op: store.Remove, Ends: []causal.Dot{claim.Dot}},
@@ -98,7 +98,7 @@ func (s *Service) release(ctx context.Context, name string, claim crdt.Birth) er
 	return nil
 }
 
-// Bucket returns the bucket of a name or of a substitute, or ErrNoBucket.
+// Bucket returns the bucket with a name or a substitute name, or ErrNoBucket.
 func (s *Service) Bucket(ctx context.Context, name string) (social.Bucket, error) {
 	return schema.Confirm(ctx, func(ctx context.Context) (social.Bucket, error) {
 		row, err := s.claims(ctx, name)
@@ -144,8 +144,8 @@ func (s *Service) bucket(ctx context.Context, owner, name string) (social.Bucket
 	return schema.DecodeBucket(owner, name, rows[0])
 }
 
-// Buckets lists the buckets of an account by name. Those whose name another account has too,
-// with an earlier claim, are listed under their substitutes.
+// Buckets lists an account's buckets by name. A bucket whose name another account claimed earlier
+// is listed under its substitute name.
 func (s *Service) Buckets(ctx context.Context, owner string) ([]social.Bucket, error) {
 	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyBucket, owner, "", false, 2*social.MaxBuckets))
 	if err != nil || len(entries) == 0 {
@@ -170,8 +170,8 @@ func (s *Service) Buckets(ctx context.Context, owner string) ([]social.Bucket, e
 	return buckets, nil
 }
 
-// SetBucket changes one of the fields of a bucket's row; an empty value takes it away. All owners
-// in reach have it then, since requests read a bucket, and its policy, from any one.
+// SetBucket sets a field of a bucket's row; an empty value removes it. It waits for all reachable
+// owners, since requests read a bucket and its policy from any of them.
 func (s *Service) SetBucket(ctx context.Context, b social.Bucket, field uint8, value []byte) error {
 	err := schema.WriteEverywhere(ctx, s.cfg.Rows, store.Write{Serial: true, Mutations: []store.Mutation{{
 		Key: schema.Bucket(b.Owner, b.Name), Op: store.Update, If: store.IfExists,
@@ -186,8 +186,8 @@ func (s *Service) SetBucket(ctx context.Context, b social.Bucket, field uint8, v
 	return nil
 }
 
-// DeleteBucket deletes a bucket, or fails with ErrNotEmpty. Uploads that are not complete go
-// with it. Fan-out releases the name if this is interrupted.
+// DeleteBucket deletes a bucket and its incomplete uploads, or fails with ErrNotEmpty. If it is
+// interrupted, fan-out releases the name.
 func (s *Service) DeleteBucket(ctx context.Context, b social.Bucket) error {
 	some, err := s.rows.Scan(ctx, schema.Objects(b.Owner, b.Name, "", "", 1))
 	if err != nil {

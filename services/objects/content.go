@@ -30,14 +30,14 @@ func (may Condition) check(key string, row crdt.Row) error {
 	return may(present)
 }
 
-// Put stores what r has under o.Key, in place of what is there. It fills in what follows from
-// the content. Checksum, when not nil, is asked for the checksum once r is at its end. The error
-// of r is returned as it is, and files.ErrTooLarge beyond limit bytes.
+// Put stores the content of r under o.Key, replacing any existing object. It fills in the fields
+// that are derived from the content. checksum, if not nil, is called once r is exhausted. Errors
+// from r are returned unchanged, and content beyond limit bytes fails with files.ErrTooLarge.
 func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r io.Reader, limit int64, checksum func() social.Checksum, may Condition) (social.Object, error) {
 	if err := checkKey(o.Key); err != nil {
 		return o, err
 	}
-	if may != nil { // before the content travels
+	if may != nil { // check before the content is transferred
 		present, err := s.present(ctx, b, o.Key)
 		if err == nil {
 			err = may(present)
@@ -57,8 +57,9 @@ func (s *Service) Put(ctx context.Context, b social.Bucket, o social.Object, r i
 	return s.place(ctx, b, o, f, may, rest)
 }
 
-// Copy stores the content of another object under o.Key. No content is copied. The checksum is
-// that of the other, unless o has one. It returns ErrNoObject if the other has been replaced or deleted.
+// Copy stores the content of another object under o.Key, without copying any data. It uses the
+// source's checksum, unless o has one. It returns ErrNoObject if the source has been replaced or
+// deleted.
 func (s *Service) Copy(ctx context.Context, from social.Object, b social.Bucket, o social.Object, may Condition) (social.Object, error) {
 	if err := checkKey(o.Key); err != nil {
 		return o, err
@@ -84,16 +85,16 @@ func checkKey(key string) error {
 	return nil
 }
 
-// place makes an object refer to a file, of which the rest is still to be written, with what else
-// changes.
+// commit makes an object refer to a file. rest holds the file's remaining mutations and any other
+// changes to write with it.
 func (s *Service) place(ctx context.Context, b social.Bucket, o social.Object, f files.File, may Condition, rest []store.Mutation) (social.Object, error) {
 	o.File, o.Size, o.Modified = f.ID, f.Size, s.cfg.Now().UTC()
 	put := store.Mutation{Key: schema.Object(b.Owner, b.Name, o.Key), Op: store.Put, Value: schema.EncodeObject(o), Fields: schema.ObjectFields(o)}
 	return o, s.replace(ctx, put, f.ID, func(row crdt.Row) error { return may.check(o.Key, row) }, rest)
 }
 
-// replace puts a row that refers to a file, of which the rest is still to be written, and removes
-// the files to which the row referred.
+// replace writes a row that refers to a file, together with the file's remaining mutations in rest,
+// and removes the files that the row referred to before.
 func (s *Service) replace(ctx context.Context, put store.Mutation, file string, may func(crdt.Row) error, rest []store.Mutation) error {
 	var refused error
 	err := s.swap(ctx, []store.Key{put.Key}, func(rows []crdt.Row) ([]store.Mutation, error) {
@@ -112,7 +113,7 @@ func (s *Service) replace(ctx context.Context, put store.Mutation, file string, 
 	return err
 }
 
-// discard removes a file that nothing refers to. If that fails, it goes after a day.
+// discard removes a file that nothing refers to. If that fails, the file is deleted after a day.
 func (s *Service) discard(ctx context.Context, file string) {
 	_, _ = s.cfg.Rows.Write(ctx, store.Write{Mutations: []store.Mutation{files.Remove(file)}})
 }
@@ -134,7 +135,7 @@ func objectOf(key string, row crdt.Row) (*social.Object, error) {
 	return &o, err
 }
 
-// present returns an object, or nil.
+// current returns an object, or nil if it does not exist.
 func (s *Service) present(ctx context.Context, b social.Bucket, key string) (*social.Object, error) {
 	if len(key) > social.MaxObjectKey {
 		return nil, nil
@@ -146,7 +147,7 @@ func (s *Service) present(ctx context.Context, b social.Bucket, key string) (*so
 	return objectOf(key, row)
 }
 
-// Get describes an object, or returns ErrNoObject.
+// Get returns an object's metadata, or ErrNoObject.
 func (s *Service) Get(ctx context.Context, b social.Bucket, key string) (social.Object, error) {
 	o, err := s.present(ctx, b, key)
 	if err != nil {
@@ -159,7 +160,7 @@ func (s *Service) Get(ctx context.Context, b social.Bucket, key string) (social.
 }
 
 // Open opens the content of an object. It returns ErrNoObject if the object has been replaced or
-// deleted since it was described.
+// deleted since its metadata was read.
 func (s *Service) Open(ctx context.Context, o social.Object) (*files.Reader, error) {
 	r, err := s.cfg.Files.Open(ctx, o.File)
 	if errors.Is(err, store.ErrNotFound) {
@@ -180,18 +181,18 @@ func (s *Service) SetObject(ctx context.Context, b social.Bucket, key string, fi
 	return nil
 }
 
-// deletedAtOnce bounds the objects that one write deletes.
+// deletedAtOnce is the maximum number of objects deleted in one write.
 const deletedAtOnce = 50
 
 // Deletion names an object to delete.
 type Deletion struct {
 	Key string
 	May Condition // nil for none
-	// Refused is set by Delete: the error of May, if the object was left for that reason.
+	// Refused is set by Delete to May's error, if that prevented the deletion.
 	Refused error
 }
 
-// Delete deletes objects. Those that are not there are no error.
+// Delete deletes objects. A missing object is not an error.
 func (s *Service) Delete(ctx context.Context, b social.Bucket, all ...*Deletion) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(d *Deletion) bool { return len(d.Key) > social.MaxObjectKey })
 	for some := range slices.Chunk(all, deletedAtOnce) {

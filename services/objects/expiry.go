@@ -11,17 +11,17 @@ import (
 	"grapevine/store"
 )
 
-// UploadLife is how long an upload in parts may take. One that is neither complete nor aborted by
-// then ends, and its parts go.
+// UploadLife is the maximum duration of a multipart upload. An upload that is neither completed nor
+// aborted by then is deleted with its parts.
 const UploadLife = 7 * 24 * time.Hour
 
-// expireEvery is the time between two searches for such uploads.
+// expireEvery is the interval between scans for such uploads.
 const expireEvery = time.Hour
 
-// Expiry ends uploads that take too long. All fields but Now are required.
+// Expiry aborts uploads that take too long. All fields but Now are required.
 type Expiry struct {
 	Rows store.Rows
-	// Held reads rows of an indexed family as they are on this node.
+	// Held reads this node's rows of an indexed family.
 	Held func(store.IndexRange) ([]store.Entry, error)
 	// Leads reports whether this node is the first reachable owner of a slot's partition and has
 	// caught up with it.
@@ -30,7 +30,7 @@ type Expiry struct {
 	Now   func() time.Time // nil means time.Now
 }
 
-// Run searches once an hour, until ctx ends.
+// Run scans once an hour, until ctx ends.
 func (e *Expiry) Run(ctx context.Context) {
 	if e.Now == nil {
 		e.Now = time.Now

@@ -3,5 +3,5 @@ package objects
 // fault names a deliberate fault, as in store/replica.
 type fault string
 
-// leaveFormerContent: the file of an object stays when another takes its place.
+// leaveFormerContent: an object's old file is not deleted when it is replaced.
 const leaveFormerContent fault = "leave-former-content"

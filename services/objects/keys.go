@@ -19,8 +19,8 @@ import (
 	"grapevine/store"
 )
 
-// An access key is the id of its account and a random suffix, so that any node finds its row.
-// The secret is derived from it with a key of the cluster: no disk and no backup has it.
+// An access key is its account's id plus a random suffix, so that any node can find its row. The
+// secret is derived from it with a cluster key, and is never stored on disk or in a backup.
 const (
 	idLength     = 26
 	suffixLength = 10
@@ -34,7 +34,7 @@ func (s *Service) secret(accessKey string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))[:secretLength]
 }
 
-// own checks that ref names who.
+// own checks that ref names the authenticated user.
 func (s *Service) own(ctx context.Context, who social.Identity, ref string) error {
 	if who.Anonymous() {
 		return social.Errorf(social.Unauthenticated, "log in to manage access keys")
@@ -49,9 +49,9 @@ func (s *Service) own(ctx context.Context, who social.Identity, ref string) erro
 	return err
 }
 
-// NewKey makes an access key for who, whom ref names, or returns the one that an earlier request with the same
-// Idempotency-Key made. The reply alone has the secret. It fails with Conflict if who has
-// social.MaxAccessKeys.
+// NewKey creates an access key for the authenticated user, whom ref must name, or returns the one
+// created by an earlier request with the same Idempotency-Key. Only this result contains the
+// secret. It fails with Conflict if the user has social.MaxAccessKeys keys.
 func (s *Service) NewKey(ctx context.Context, who social.Identity, ref, description, once string) (social.AccessKey, error) {
 	if err := s.own(ctx, who, ref); err != nil {
 		return social.AccessKey{}, err
@@ -102,7 +102,7 @@ func (s *Service) key(ctx context.Context, user, id string) (social.AccessKey, e
 	})
 }
 
-// Keys lists the access keys of who, without their secrets.
+// Keys lists the user's access keys, without their secrets.
 func (s *Service) Keys(ctx context.Context, who social.Identity, ref string) (social.Page[social.AccessKey], error) {
 	page := social.Page[social.AccessKey]{Items: []social.AccessKey{}}
 	if err := s.own(ctx, who, ref); err != nil {
@@ -122,8 +122,8 @@ func (s *Service) Keys(ctx context.Context, who social.Identity, ref string) (so
 	return page, nil
 }
 
-// RevokeKey revokes an access key of who: when it returns, no node in reach accepts the key. It
-// does nothing if there is none, since the request may be a repetition.
+// RevokeKey revokes one of the user's access keys. When it returns, no reachable node accepts the
+// key. It does nothing if the key does not exist, since the request may be a retry.
 func (s *Service) RevokeKey(ctx context.Context, who social.Identity, ref, accessKey string) error {
 	if err := s.own(ctx, who, ref); err != nil {
 		return err
@@ -137,8 +137,7 @@ func (s *Service) RevokeKey(ctx context.Context, who social.Identity, ref, acces
 	}})
 }
 
-// Authenticate returns the account for which an access key acts, and the secret with which it
-// signs, or NotFound.
+// Authenticate returns the account and the signing secret of an access key, or NotFound.
 func (s *Service) Authenticate(ctx context.Context, accessKey string) (user, secret string, err error) {
 	if len(accessKey) != idLength+suffixLength {
 		return "", "", social.Errorf(social.NotFound, "there is no access key %.40q", accessKey)
@@ -150,7 +149,7 @@ func (s *Service) Authenticate(ctx context.Context, accessKey string) (user, sec
 	return user, s.secret(accessKey), nil
 }
 
-// exists reports whether a row is there, as a majority knows it.
+// exists reports whether a row exists, according to a quorum.
 func (s *Service) exists(ctx context.Context, k store.Key) (bool, error) {
 	row, err := s.rows.Get(ctx, k)
 	if errors.Is(err, store.ErrNotFound) {

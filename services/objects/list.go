@@ -11,9 +11,9 @@ import (
 	"grapevine/store"
 )
 
-// Query selects a page of a bucket: keys that begin with Prefix, after After, which is a key or a
-// common prefix. Keys that have the same text up to a Delimiter behind
-// Prefix are shown as one common prefix.
+// Query selects a page of a bucket: the keys that begin with Prefix and sort after After, which is
+// a key or a common prefix. Keys that are equal up to the first Delimiter after Prefix are listed
+// as one common prefix.
 type Query struct {
 	Prefix    string
 	Delimiter string
@@ -21,8 +21,8 @@ type Query struct {
 	Limit     int
 }
 
-// Listing is a page of a bucket, in the order of the keys' bytes. Next is its last key or
-// common prefix, and empty on the last page.
+// Listing is a page of a bucket, in byte order of the keys. Next is its last key or common prefix,
+// and empty on the last page.
 type Listing struct {
 	Objects  []social.Object
 	Prefixes []string
@@ -35,8 +35,8 @@ func behind(common string) string {
 }
 
 const (
-	firstRows = 50        // of a scan, before the size of rows is known
-	scanBytes = 512 << 10 // of a scan, about; an owner's reply has twice as many at most
+	firstRows = 50        // rows in the first scan, before their size is known
+	scanBytes = 512 << 10 // target size of a scan; an owner's reply is at most twice that
 )
 
 // List returns a page.
@@ -53,7 +53,7 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 		after = ""
 	}
 	last, rows := "", firstRows
-	for scan := s.rows.Scan; ; scan = s.cfg.Rows.Scan { // the first scan has brought what is new
+	for scan := s.rows.Scan; ; scan = s.cfg.Rows.Scan { // the first scan has already fetched any new writes
 		entries, err := scan(ctx, schema.Objects(b.Owner, b.Name, cut.Prefix, after, rows))
 		if err != nil {
 			return page, fmt.Errorf("read bucket %s: %w", b.Name, err)
@@ -63,7 +63,7 @@ func (s *Service) List(ctx context.Context, b social.Bucket, cut Query) (Listing
 			size += sizeOf(e)
 			key := schema.ObjectKey(b.Owner, b.Name, e.Key)
 			if after != "" && key <= after {
-				continue // under a common prefix that the page has
+				continue // under a common prefix that is already on the page
 			}
 			useful++
 			if len(page.Objects)+len(page.Prefixes) == cut.Limit {
@@ -104,7 +104,7 @@ func sizeOf(e store.Entry) int {
 	return size
 }
 
-// Common returns the common prefix under which a key is shown, and false if there is none.
+// Common returns the common prefix under which a key is listed, and false if there is none.
 func (c Query) Common(key string) (string, bool) {
 	rest, ok := strings.CutPrefix(key, c.Prefix)
 	if !ok || c.Delimiter == "" {

@@ -1,6 +1,6 @@
-// Package objects is an object store: buckets of accounts, with objects in them that refer to
-// files. All of an account's lies in its slot, so that an object changes in one write with the
-// files that it had and has, and a list is one ordered scan. node/front/s3 serves it.
+// Package objects is an object store. Accounts own buckets of objects, which refer to files. All of
+// an account's buckets and objects are stored in its slot, so an object changes atomically with its
+// old and new files, and a listing is one ordered scan. node/front/s3 serves it.
 package objects
 
 import (
@@ -19,7 +19,7 @@ type Directory interface {
 	Resolve(ctx context.Context, ref string) (string, error)
 }
 
-// Config is what the service needs. All but Now is required.
+// Config holds the dependencies of a Service. All but Now are required.
 type Config struct {
 	Rows  store.Rows
 	Users Directory
@@ -30,7 +30,7 @@ type Config struct {
 	Now func() time.Time
 }
 
-// Service keeps objects. It is safe for concurrent use.
+// Service stores objects. It is safe for concurrent use.
 type Service struct {
 	cfg  Config
 	rows newest
@@ -44,9 +44,8 @@ func New(cfg Config) *Service {
 	return &Service{cfg, newest{cfg.Rows}}
 }
 
-// newest reads what a majority of the owners knows, since clients of an object store expect to
-// see at once, on any node, what another client wrote. Without a majority, the answer is that
-// of the owners in reach.
+// quorumRows reads from a quorum of the owners, since object store clients expect to see other
+// clients' writes immediately, on any node. Without a quorum, it reads from the reachable owners.
 type newest struct{ store.Rows }
 
 // Get implements store.Rows.

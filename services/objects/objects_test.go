@@ -194,7 +194,7 @@ func TestTheLongestKeyFitsInARow(t *testing.T) {
 	w.must(w.put(b, long, nil))
 }
 
-// The pages of any list are together what a simple filter of all keys gives.
+// The pages of any listing add up to the result of naively filtering all keys.
 func TestPagesMakeTheWholeList(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

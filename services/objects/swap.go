@@ -14,15 +14,15 @@ import (
 	"grapevine/store"
 )
 
-// attempts bounds how often swap begins again because others changed a row.
+// attempts is the maximum number of times that swap tries when other writes change a row.
 const attempts = 100
 
 var errContended = fmt.Errorf("%w: the object keeps changing", store.ErrOverloaded)
 
-// swap is a compare-and-swap on rows of objects or parts: it reads them, and writes what decide
-// returns unless a row that this changes has been replaced or deleted meanwhile. Then it begins
-// again. The comparison is the removal of the row's file, which only one write can do, since one
-// node coordinates them all.
+// swap is a compare-and-swap on rows of objects or parts. It reads them and writes the mutations
+// that decide returns, and retries if an affected row was replaced or deleted in the meantime. The
+// comparison is the removal of the row's file: one node coordinates all these writes, so only one
+// of them can remove it.
 func (s *Service) swap(ctx context.Context, keys []store.Key, decide func([]crdt.Row) ([]store.Mutation, error)) error {
 	var former []store.Mutation // the removals of files in the last attempt
 	for attempt := range attempts {
@@ -41,8 +41,9 @@ func (s *Service) swap(ctx context.Context, keys []store.Key, decide func([]crdt
 		if former, err = formerFiles(keys, rows, ms); err != nil {
 			return err
 		}
-		// One read sees one state. A file that it lacks while a row refers to it was lost, and
-		// cannot be compared. If only the coordinator lacks it, the row has been replaced there.
+		// A read sees a consistent state. If it lacks a file that a row refers to, the file was
+		// lost and cannot be compared. If only the coordinator lacks it, the row has been replaced
+		// there.
 		for i, m := range former {
 			if at := slices.Index(read, m.Key); at < 0 || rows[at].Exists() {
 				former[i].If = store.IfExists
@@ -55,7 +56,7 @@ func (s *Service) swap(ctx context.Context, keys []store.Key, decide func([]crdt
 		if !errors.Is(err, store.ErrExists) && !errors.Is(err, store.ErrNotFound) {
 			return fmt.Errorf("write %s: %w", keys[0], err)
 		}
-		select { // for the write that came first to reach the other owners
+		select { // wait for the winning write to reach the other owners
 		case <-time.After(time.Duration(attempt) * time.Millisecond):
 		case <-ctx.Done():
 			return ctx.Err()
@@ -64,8 +65,8 @@ func (s *Service) swap(ctx context.Context, keys []store.Key, decide func([]crdt
 	return errContended
 }
 
-// formerFiles returns the removals of the files of those rows that ms change. A row has several
-// files if both sides of a network split put it.
+// formerFiles returns the removals of the files of the rows that ms changes. A row has several
+// files if both sides of a network split wrote it.
 func formerFiles(keys []store.Key, rows []crdt.Row, ms []store.Mutation) (removals []store.Mutation, _ error) {
 	for i, k := range keys {
 		if !changes(ms, k) || faulty(leaveFormerContent) {

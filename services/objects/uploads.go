@@ -2,7 +2,7 @@ package objects
 
 import (
 	"context"
-	"crypto/md5" // the ETag of S3, not a proof of anything
+	"crypto/md5" // for S3's ETag, not for security
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -17,13 +17,13 @@ import (
 	"grapevine/store"
 )
 
-// Limits on uploads in parts. They are those of S3.
+// Limits on multipart uploads, as in S3.
 const (
 	MaxParts    = 10_000
-	MinPart     = 5 << 20 // bytes of all parts but the last
-	maxUploads  = 10_000  // of a bucket that are listed
-	maxPartSums = 8 << 10 // bytes of the parts' checksums that an object keeps; lists read them too
-	partsAtOnce = 500     // rows of one scan
+	MinPart     = 5 << 20 // minimum bytes of each part but the last
+	maxUploads  = 10_000  // listed per bucket
+	maxPartSums = 8 << 10 // bytes of part checksums stored with an object; listings read them too
+	partsAtOnce = 500     // rows per scan
 )
 
 // Errors of Complete.
@@ -33,7 +33,7 @@ var (
 	ErrSmallPart = social.InvalidField("parts", "must each have at least %d bytes, except for the last", MinPart)
 )
 
-// Begin starts an upload in parts of o, and returns its id.
+// Begin starts a multipart upload of o, and returns its id.
 func (s *Service) Begin(ctx context.Context, b social.Bucket, o social.Object) (string, error) {
 	if err := checkKey(o.Key); err != nil {
 		return "", err
@@ -95,7 +95,7 @@ func (s *Service) Uploads(ctx context.Context, b social.Bucket) ([]social.Upload
 	return all, nil
 }
 
-// PutPart stores a part of an upload, in place of one with the same number. See Put.
+// PutPart stores a part of an upload, replacing any part with the same number. See Put.
 func (s *Service) PutPart(ctx context.Context, b social.Bucket, u social.Upload, number int, r io.Reader, limit int64, checksum func() social.Checksum) (social.Part, error) {
 	f, rest, err := s.cfg.Files.CreateFor(ctx, b.Owner, r, limit)
 	if err != nil {
@@ -138,10 +138,10 @@ func (s *Service) Parts(ctx context.Context, b social.Bucket, u social.Upload, a
 	return all, nil
 }
 
-// Complete makes an object of the named parts, of which only numbers, ETags and perhaps
-// checksums are given. The other parts go. Sum returns the checksum of the object, of the
-// kind that was asked for when the upload began, from those of its parts. Repeating it
-// returns the object, as long as that is there.
+// Complete creates an object from the named parts, which need only numbers, ETags and optionally
+// checksums. The other parts are deleted. sum computes the object's checksum from those of its
+// parts, with the algorithm requested when the upload began. Repeating the call returns the object,
+// as long as it exists.
 func (s *Service) Complete(ctx context.Context, b social.Bucket, key, id string, named []social.Part, sum func(kind string, parts []social.Part) (social.Checksum, error), may Condition) (social.Object, error) {
 	etag, err := joined(named)
 	if err != nil {
@@ -203,7 +203,7 @@ func (s *Service) chosen(ctx context.Context, b social.Bucket, u social.Upload, 
 	return parts, nil
 }
 
-// joined returns the ETag of an object made of parts.
+// multipartETag returns the ETag of an object made of parts.
 func joined(named []social.Part) (string, error) {
 	sum := md5.New()
 	for i, p := range named {
@@ -222,7 +222,7 @@ func joined(named []social.Part) (string, error) {
 	return fmt.Sprintf("%x-%d", sum.Sum(nil), len(named)), nil
 }
 
-// Abort ends an upload. Its parts go.
+// Abort aborts an upload and deletes its parts.
 func (s *Service) Abort(ctx context.Context, b social.Bucket, u social.Upload) error {
 	_, err := s.cfg.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 		{Key: schema.Upload(b.Owner, b.Name, u.ID), Op: store.Remove},

@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// account is what the row of an account says about its posts, and about those that it reads.
+// account holds the parts of an account's row that affect its posts and the posts that it reads.
 type account struct {
 	standing     social.Standing
 	unsearchable bool
@@ -69,7 +69,7 @@ func (s *Service) accounts(ctx context.Context, ids ...string) ([]account, error
 	return all, nil
 }
 
-// self returns the account of who acts or reads, and the zero account while that cannot be read.
+// self returns the account of the acting or reading user, or the zero account if it cannot be read.
 func (s *Service) self(ctx context.Context, who social.Identity) (account, error) {
 	all, err := optional(s.accounts(ctx, who.User))
 	if len(all) == 0 {
@@ -78,8 +78,8 @@ func (s *Service) self(ctx context.Context, who social.Identity) (account, error
 	return all[0], nil
 }
 
-// Withheld returns the accounts that moderators keep from the viewer: those that are suspended, and
-// those that are silenced unless the viewer is known to follow them.
+// Withheld returns the accounts that moderators hide from the viewer: suspended ones, and silenced
+// ones unless the viewer is known to follow them.
 func (s *Service) Withheld(ctx context.Context, viewer social.Identity, ids []string) (map[string]bool, error) {
 	all, err := s.accounts(ctx, ids...)
 	if err != nil {
@@ -139,8 +139,8 @@ func (s *Service) author(ctx context.Context, viewer social.Identity, ref string
 	return id, err
 }
 
-// hideFromReviewer is hideBlocked, except that a silenced or suspended author cannot hide from a
-// moderator by a block.
+// hideFromReviewer is like hideBlocked, except that a silenced or suspended author cannot hide from
+// a moderator by blocking them.
 func (s *Service) hideFromReviewer(ctx context.Context, viewer social.Identity, views []*view, authors []string) error {
 	all, err := s.accounts(ctx, authors...)
 	if err != nil {
@@ -155,7 +155,7 @@ func (s *Service) hideFromReviewer(ctx context.Context, viewer social.Identity, 
 	return s.hideBlocked(ctx, viewer, views, others)
 }
 
-// hideUnsearchable clears the posts of accounts that do not want to be found.
+// hideUnsearchable clears the posts of accounts that have opted out of search.
 func (s *Service) hideUnsearchable(ctx context.Context, seen []resolved) error {
 	var authors []string
 	var places []int
@@ -173,16 +173,16 @@ func (s *Service) hideUnsearchable(ctx context.Context, seen []resolved) error {
 	return err
 }
 
-// Policy says what a community allows its members to write.
+// Policy decides what a community allows its members to write.
 type Policy interface {
-	// Vet refuses a post that is not allowed, or with social.ErrReview one that needs approval. Fresh
-	// says that it is one more post, and no edit.
+	// Vet rejects a post that is not allowed, and returns social.ErrReview for one that needs
+	// approval. fresh is true for a new post and false for an edit.
 	Vet(ctx context.Context, p social.Post, fresh bool) error
 }
 
-// vet refuses a post whose author is suspended, as a job that outlives the log-ins finds, or that the
-// policy does not allow. Of posts that need approval, only new ones can wait for it, and no direct
-// ones, which moderators are not to read.
+// vet rejects a post that the policy does not allow, or whose author is suspended, which can happen
+// in a job that outlives the author's logins. Only new posts can be held for approval, and not
+// direct ones, which moderators must not read.
 func (s *Service) vet(ctx context.Context, p social.Post, fresh bool) error {
 	author, err := s.self(ctx, social.Identity{User: p.Author})
 	if err != nil {
@@ -206,7 +206,7 @@ func (s *Service) vetFor(ctx context.Context, author account, p social.Post, fre
 	return err
 }
 
-// Inspect returns a post whoever it is for, for moderators.
+// Inspect returns a post regardless of its audience. It is for moderators.
 func (s *Service) Inspect(ctx context.Context, id string) (social.Post, error) {
 	return schema.Confirm(ctx, func(ctx context.Context) (social.Post, error) {
 		views, err := s.load(ctx, []string{id})

@@ -73,10 +73,10 @@ func archived(id string, row crdt.Row) (social.ArchivedPost, error) {
 	return social.ArchivedPost{Post: p, OriginalText: original}, err
 }
 
-// importBytes bounds the texts of one write of an import.
+// importBytes is the amount of text at which an import's batch is written.
 const importBytes = store.MaxWrite / 4
 
-// clockSlack is how far the time of an archived post may lie ahead of this node's clock.
+// clockSlack is how far the time of an archived post may be ahead of this node's clock.
 const clockSlack = time.Minute
 
 // Import creates copies of up to 100 archived posts for who. It returns a result
@@ -119,7 +119,7 @@ func (s *Service) Import(ctx context.Context, who social.Identity, posts []socia
 	return results, nil
 }
 
-// lost returns what the copy of an archived post lacks.
+// lost returns the parts of an archived post that its copy lacks.
 func lost(archived, made social.Post) (all []social.Skip) {
 	if archived.ReplyTo != "" && made.ReplyTo == "" {
 		all = append(all, social.Skip{Type: "reply", Reason: social.SkipNoSuchPost, Detail: "the post was imported, but the post that it replies to does not exist here"})
@@ -133,7 +133,7 @@ func lost(archived, made social.Post) (all []social.Skip) {
 	return all
 }
 
-// question returns a poll without its votes, nil for none.
+// withoutVotes returns a poll without its votes, or nil if p is nil.
 func question(p *social.Poll) *social.NewPoll {
 	if p == nil {
 		return nil
@@ -212,8 +212,8 @@ func (im *importing) derived(id string) string {
 	return social.DerivedID(im.slot, social.TimeOf(id), "import", im.who.User, id)
 }
 
-// refusal returns why a post cannot be imported, judging by the post alone. If it can,
-// refusal records the id of the copy.
+// skipReason returns why a post cannot be imported, judging only by the post itself. If it can be
+// imported, skipReason records the id of the copy.
 func (im *importing) refusal(p social.ArchivedPost) string {
 	_, isID := social.SlotOf(p.ID)
 	_, repeated := im.ids[p.ID]
@@ -237,13 +237,13 @@ func (im *importing) refusal(p social.ArchivedPost) string {
 	return ""
 }
 
-// editedThen reports whether a post can have been edited at a time.
+// validEditTime reports whether a post could have been edited at the given time.
 func (im *importing) editedThen(post string, at time.Time) bool {
 	return !at.Before(social.TimeOf(post)) && !at.After(im.now().Add(clockSlack))
 }
 
-// passOverPresent skips posts that the account already has, under the original id or that
-// of an imported copy.
+// skipExisting skips posts that the account already has, under the original id or that of an
+// imported copy.
 func (im *importing) passOverPresent(ctx context.Context, posts []social.ArchivedPost) error {
 	var keys []store.Key
 	var of []int
@@ -276,7 +276,7 @@ func (im *importing) passOverPresent(ctx context.Context, posts []social.Archive
 	return nil
 }
 
-// referred returns, by their archived ids, what stands here for the posts that posts answer or
+// referred returns, by archived id, the local equivalents of the posts that posts reply to or
 // quote: the imported copy, or else the post itself if it is visible.
 func (im *importing) referred(ctx context.Context, posts []social.ArchivedPost) (map[string]social.Post, error) {
 	var asked []string
@@ -339,8 +339,8 @@ type batch struct {
 	bytes     int // of their texts
 }
 
-// add adds mutations with so many bytes of text, and flushes the batch once it exceeds
-// importBytes.
+// add adds mutations that contain the given number of bytes of text, and flushes the batch once it
+// exceeds importBytes.
 func (b *batch) add(ctx context.Context, rows store.Rows, bytes int, ms ...store.Mutation) error {
 	b.mutations = append(b.mutations, ms...)
 	if b.bytes += bytes; b.bytes <= importBytes {
@@ -385,7 +385,7 @@ func mediaIDs(p social.ArchivedPost) []string {
 	return ids
 }
 
-// archivedMarks has the rows and the act of each mark.
+// archivedMarks holds the row family and the action for each kind of mark.
 var archivedMarks = map[social.MarkKind]struct {
 	family store.Family
 	act    func(*Service, context.Context, social.Identity, string) error

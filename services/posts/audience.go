@@ -28,9 +28,10 @@ func validateTo(n social.NewPost) error {
 	return nil
 }
 
-// inherit gives a post without a visibility the narrower of the default and its parent's, which is
-// zero if it is no reply. A reply that is not open then goes to the parent's author. If the parent
-// is direct, it goes to the participants, and a mention adds nobody.
+// inherit gives a post without a visibility the narrower of the default and its parent's
+// visibility. parent is zero if the post is not a reply. A reply that is not open is then addressed
+// to the parent's author. If the parent is direct, it is addressed to the participants, and
+// mentions add nobody.
 func (s *Service) inherit(ctx context.Context, who social.Identity, n *social.NewPost, parent social.Post) error {
 	n.Visibility = n.Default.Narrower(parent.Visibility)
 	switch {
@@ -49,14 +50,15 @@ func (s *Service) inherit(ctx context.Context, who social.Identity, n *social.Ne
 	return nil
 }
 
-// mentionsDecide reports whether the mentions in the text of a post are among its recipients.
+// mentionsAreRecipients reports whether the users mentioned in a post's text are among its
+// recipients.
 func mentionsDecide(n social.NewPost) bool {
 	return n.Visibility == social.Direct && n.To == nil || n.ToMentions && !n.Visibility.Open()
 }
 
-// recipients returns whom a direct or followers-only post is for, besides followers, and replaces
-// the names in n.To with ids. mentioned are those whom its text mentions. A direct post that names
-// nobody is a note to oneself, but one that names only unknown accounts is refused.
+// recipients returns the recipients of a direct or followers-only post, other than followers, and
+// replaces the names in n.To with ids. mentioned lists the users that its text mentions. A direct
+// post that names nobody is a note to self, but one that names only unknown accounts is rejected.
 func (s *Service) recipients(ctx context.Context, who social.Identity, n *social.NewPost, parent social.Post, mentioned []string) (all []string, err error) {
 	var others []string
 	if n.To != nil {
@@ -82,8 +84,8 @@ func (s *Service) recipients(ctx context.Context, who social.Identity, n *social
 	return all, nil
 }
 
-// addressees returns the ids of the accounts that refs name, each once. The people of a direct
-// parent are accepted by id even if their account is gone, so that their conversation continues.
+// addressees returns the distinct ids of the accounts that refs name. Participants of a direct
+// parent are accepted by id even if their account is deleted, so that the conversation continues.
 func (s *Service) addressees(ctx context.Context, refs []string, parent social.Post, hosts []string) ([]string, error) {
 	var ids []string
 	for _, ref := range refs {
@@ -108,7 +110,8 @@ func (s *Service) addressees(ctx context.Context, refs []string, parent social.P
 	return ids, nil
 }
 
-// participants returns the other people of a direct post, without those whom a block separates from who.
+// participants returns the other participants of a direct post, except those with a block between
+// them and who.
 func (s *Service) participants(ctx context.Context, who social.Identity, p social.Post) ([]string, error) {
 	people := slices.DeleteFunc(union([]string{p.Author}, p.Mentions), func(id string) bool { return id == who.User })
 	if s.relations == nil || len(people) == 0 {
@@ -129,7 +132,7 @@ func union(a, b []string) []string {
 	return all
 }
 
-// unknown lists the names that nobody has, each after an @.
+// unknown lists the names that match no account, each prefixed with @.
 func unknown(users map[string]string) string {
 	var names []string
 	for name, id := range users {
@@ -148,8 +151,9 @@ func isUndecided(n social.NewPost, p social.Post) bool {
 	return n.DefaultUnknown && n.Visibility == "" && p.Visibility != social.Direct
 }
 
-// undecided returns p as only its author sees it, and the write that creates it so. Fan-out then gives it
-// the default visibility, or that of p if it is narrower. An earlier release would never do that.
+// undecided returns p made visible only to its author, and the write that creates it that way.
+// Fan-out then gives it the default visibility, or that of p if it is narrower. An earlier release
+// would never do that.
 func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store.Write, error) {
 	if n.ToMentions || s.hasOlderNode() {
 		return p, store.Write{}, errNoDefault
@@ -161,8 +165,8 @@ func (s *Service) undecided(n social.NewPost, p social.Post) (social.Post, store
 	return p, write, nil
 }
 
-// mentionsIn finds the entities of a new post, and sets n.Names. While names cannot be resolved
-// they stay text, unless they decide who reads the post.
+// mentionsIn finds the entities of a new post, and sets n.Names. If names cannot be resolved, they
+// remain plain text, unless they determine the recipients.
 func (s *Service) mentionsIn(ctx context.Context, n *social.NewPost) ([]text.Entity, error) {
 	found, users, err := s.named(ctx, n.Text, s.hosts(n.Host), n.Names)
 	if errors.Is(err, store.ErrUnavailable) && !mentionsDecide(*n) {

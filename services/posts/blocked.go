@@ -73,7 +73,7 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 	}
 	views := make([]*view, 0, len(seen))
 	var quotes []string
-	var quoting []int // places in seen
+	var quoting []int // indexes into seen
 	for i, v := range seen {
 		if v.view == nil {
 			continue
@@ -111,8 +111,9 @@ func (s *Service) hideMuted(ctx context.Context, viewer social.Identity, seen []
 }
 
 // hideStrangers clears posts by users whom the viewer does not follow, unless they have a followed
-// hashtag. There is a home entry for each direct post, so that those of somebody followed later are there, and an entry can
-// outlive the follow if it was written on the other side of a network split.
+// hashtag. Such entries exist for two reasons: every direct post gets a home entry, so that it
+// appears if its author is followed later, and an entry written on the other side of a network
+// split can outlive the follow.
 func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if s.relations == nil || viewer.Anonymous() {
 		return nil
@@ -147,7 +148,7 @@ func (s *Service) hideStrangers(ctx context.Context, viewer social.Identity, see
 // authorsOf returns the distinct authors of posts, without the viewer.
 func authorsOf(viewer social.Identity, views []*view) []string {
 	authors := make([]string, 0, len(views))
-	var met [1024]bool // by slot: a post lies in that of its author
+	var met [1024]bool // by slot: a post is in its author's slot
 	for _, v := range views {
 		if v == nil || v.post.Author == viewer.User {
 			continue

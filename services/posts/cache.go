@@ -7,14 +7,14 @@ import (
 	"grapevine/store"
 )
 
-// view is a post as it is stored, without what depends on the viewer or on other rows.
+// view is a post as it is stored, without the parts that depend on the viewer or on other rows.
 type view struct {
 	post   social.Post
 	slot   store.Slot
 	thread string // of a reply, if its row records it
 }
 
-// Estimates of the bytes of a view besides its texts.
+// Estimated size of a view in bytes, excluding its texts.
 const (
 	viewOverhead   = 512
 	entityOverhead = 160
@@ -44,7 +44,7 @@ func (s *Service) Invalidate(keys []store.Key) {
 			s.screens.Drop(schema.First(k))
 		case schema.FamilyDiscounted:
 			s.recount(schema.First(k))
-			fallthrough // it may be of a vote
+			fallthrough // the marker may belong to a vote
 		case schema.FamilyVote:
 			if r, ok := s.results.Get(schema.First(k)); !ok || r.Voters <= countSmall {
 				s.results.Drop(schema.First(k))

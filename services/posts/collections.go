@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// Bookmark keeps a post, or the original of a repost, for who. Nobody else learns of it.
+// Bookmark bookmarks a post, or the original of a repost, for who. Bookmarks are private.
 func (s *Service) Bookmark(ctx context.Context, who social.Identity, id string) error {
 	p, err := s.Subject(ctx, who, id)
 	if err != nil {
@@ -45,7 +45,7 @@ func (s *Service) Pinned(ctx context.Context, viewer social.Identity, ref string
 	return s.listed(ctx, viewer, schema.FamilyPinned, user, social.PostFilter{WithMedia: f.WithMedia, Tag: tag}, cut)
 }
 
-// Quotes lists the posts that quote one, as far as the viewer may see them, newest first.
+// Quotes lists the posts that quote a post and that the viewer may see, newest first.
 func (s *Service) Quotes(ctx context.Context, viewer social.Identity, id string, cut social.PageRequest) (social.Page[*social.Post], error) {
 	v, err := s.resolveOne(ctx, viewer, id)
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *Service) Pin(ctx context.Context, who social.Identity, id string) error
 	return s.pin(ctx, p, store.Put)
 }
 
-// Unpin takes that back.
+// Unpin undoes Pin.
 func (s *Service) Unpin(ctx context.Context, who social.Identity, id string) error {
 	p, err := s.own(ctx, who, id)
 	if err != nil {
@@ -88,7 +88,8 @@ func (s *Service) pin(ctx context.Context, p social.Post, op store.Op) error {
 		store.Mutation{Key: schema.Pinned(p.Author, p.ID), Op: op}))
 }
 
-// listed returns a page of the posts that the rows of a family under a user or post name, newest first.
+// listed returns a page of the posts referenced by a family's rows under a user or post, newest
+// first.
 func (s *Service) listed(ctx context.Context, viewer social.Identity, family store.Family, user string, f social.PostFilter, cut social.PageRequest) (social.Page[*social.Post], error) {
 	return schema.Timeline[*social.Post]{
 		Scan: func(ctx context.Context, after string, older bool, limit int) ([]string, error) {

@@ -26,8 +26,9 @@ type counted struct {
 	social.PostCounts
 	hidden int // replies that are not public, and rows of hidden accounts
 	at     time.Time
-	// version is that of the rows, if tracked: this node learns of their changes. The cache does not
-	// compare it, since large counts are good for countAge whatever it is.
+	// version is the version of the rows if tracked is set, which means that this node receives
+	// their changes. The cache does not compare it, since large counts are valid for countAge
+	// regardless.
 	version uint64
 	tracked bool
 }
@@ -47,7 +48,7 @@ const countedBytes = 160
 
 func weighCount(string, counted) uint32 { return countedBytes }
 
-// countedKinds are the families of rows beside a post that are counted.
+// countedKinds are the families of counted rows under a post.
 var countedKinds = [...]store.Family{schema.FamilyLike, schema.FamilyRepost, schema.FamilyReply, schema.FamilyUncounted, schema.FamilyDiscounted}
 
 // tally turns the numbers of rows, in the order of countedKinds, into counts. All readers
@@ -61,7 +62,8 @@ func tally(rows []int, at time.Time) counted {
 	return c
 }
 
-// discount subtracts from the numbers of rows, in the order of countedKinds, those of hidden accounts.
+// discount subtracts the rows of hidden accounts from the row counts, which are in the order of
+// countedKinds.
 func (s *Service) discount(ctx context.Context, post string, rows []int) error {
 	if rows[len(countedKinds)-1] == 0 {
 		return nil
@@ -105,7 +107,8 @@ func (s *Service) fresh(ctx context.Context, slot store.Slot, c counted, now tim
 	return r.AllowsStale() && !r.AllowsSubscriptions() && now.Sub(c.at) < streamCountAge
 }
 
-// countVersion returns the version of the counted rows of a slot, and whether this node learns of their changes.
+// countVersion returns the version of a slot's counted rows, and whether this node receives their
+// changes.
 func (s *Service) countVersion(ctx context.Context, slot store.Slot) (version uint64, tracked bool) {
 	return cache.Track(ctx, s.current, s.subscriptions, slot, countedKinds[:]...)
 }

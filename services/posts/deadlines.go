@@ -10,7 +10,7 @@ import (
 
 const (
 	deadlineBeat    = time.Second
-	deadlineGrace   = 10 * time.Second // for the leader, after which any owner closes a poll
+	deadlineGrace   = 10 * time.Second // time allowed for the leader, after which any owner closes a poll
 	deadlinesAtOnce = 500
 )
 
@@ -20,9 +20,9 @@ type Deadlines interface {
 	ScanIndexHeld(store.IndexRange) ([]store.Entry, error)
 }
 
-// ClosePolls removes the deadline rows of polls that have ended, until ctx ends. Fan-out then notifies
-// their authors and voters. Leads reports whether this node leads the partition of a slot. What fails is
-// tried again a second later.
+// ClosePolls removes the deadline rows of polls that have ended, until ctx ends. Fan-out then
+// notifies their authors and voters. leads reports whether this node leads the partition of a slot.
+// Failures are retried a second later.
 func (s *Service) ClosePolls(ctx context.Context, held Deadlines, leads func(store.Slot) bool) {
 	tick := time.NewTicker(deadlineBeat)
 	defer tick.Stop()

@@ -12,8 +12,8 @@ import (
 	"grapevine/store"
 )
 
-// named returns what is found in a text, and the ids of the users whom it calls by their
-// names. Earlier has the ids that names stood for when the text was written, if that was before now.
+// resolveNames returns the entities of a text, and the ids of the mentioned users by name. If the
+// text was written earlier, earlier holds the ids that the names referred to then.
 func (s *Service) named(ctx context.Context, t string, hosts []string, earlier map[string]string) (found []text.Entity, users map[string]string, err error) {
 	found = text.Entities(t, hosts...)
 	names := text.NamesOf(found)
@@ -35,7 +35,7 @@ func (s *Service) named(ctx context.Context, t string, hosts []string, earlier m
 		return found, nil, fmt.Errorf("resolve mentions: %w", err)
 	}
 	for i, a := range accounts {
-		if a.standing.Hidden() { // its name is as if nobody had it
+		if a.standing.Hidden() { // treat the name as unknown
 			ids[slices.Index(ids, holders[i])] = ""
 		}
 	}
@@ -46,8 +46,8 @@ func (s *Service) named(ctx context.Context, t string, hosts []string, earlier m
 	return found, users, nil
 }
 
-// hosts returns the hosts on which an address is a mention: that of the public URL or, without one,
-// that which the request came to.
+// hosts returns the hosts on which an address counts as a mention: the host of the public URL or,
+// if there is none, the host of the request.
 func (s *Service) hosts(reached string) []string {
 	if host := cmp.Or(s.host, reached); host != "" {
 		return []string{host}
@@ -55,7 +55,7 @@ func (s *Service) hosts(reached string) []string {
 	return nil
 }
 
-// mentioned adds to ids those of the users whose names the entities of a post need.
+// mentioned appends to ids the users whose names are needed for a post's entities.
 func mentioned(ids []string, p social.Post) []string {
 	for _, e := range p.Entities {
 		switch {
@@ -69,8 +69,8 @@ func mentioned(ids []string, p social.Post) []string {
 	return ids
 }
 
-// usernames returns the names that users have now, by id, without those of accounts that
-// are gone. It returns nil while they cannot be read.
+// usernames returns users' current names by id, omitting deleted accounts. It returns nil if they
+// cannot be read.
 func (s *Service) usernames(ctx context.Context, ids []string) (map[string]string, error) {
 	if len(ids) == 0 {
 		return nil, nil
@@ -90,13 +90,13 @@ func (s *Service) usernames(ctx context.Context, ids []string) (map[string]strin
 	return names, nil
 }
 
-// present returns the entities of a post with the names of usernames, without mentions of
-// accounts that are gone.
+// currentEntities returns the entities of a post with the current names from usernames, omitting
+// mentions of deleted accounts.
 func present(p social.Post, names map[string]string) []text.Entity {
 	var all []text.Entity
 	for _, e := range p.Entities {
 		if e.Type == text.Mention {
-			if e.User == "" { // an earlier build read the text, and did not record who it was
+			if e.User == "" { // an earlier build parsed the text, and did not record the user
 				i := slices.IndexFunc(p.Mentions, func(id string) bool { return names[id] == e.Username })
 				if i < 0 {
 					continue

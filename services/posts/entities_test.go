@@ -26,7 +26,7 @@ func newNames(t *testing.T) (fixture, directory) {
 	return f, names
 }
 
-// leads writes the parts of a post's text that lead somewhere, and where to.
+// linkTargets formats the entities of a post's text and their targets.
 func leads(p social.Post) string {
 	chars := []rune(p.Text)
 	var all []string
@@ -103,8 +103,8 @@ func TestAnEditLeadsWhereItsTextDoes(t *testing.T) {
 	}
 }
 
-// TestNobodyIsMentionedByMistake has texts in which another name than that of an account
-// stands, or an address.
+// TestNobodyIsMentionedByMistake uses texts that contain an address, or a name other than an
+// account's.
 func TestNobodyIsMentionedByMistake(t *testing.T) {
 	t.Parallel()
 	f, names := newNames(t)

@@ -46,9 +46,9 @@ func (s *Service) Select(ctx context.Context, viewer social.Identity, ids []stri
 	return shown, err
 }
 
-// Fresh is Select for posts that were just made. absent marks posts that are omitted, or
-// incomplete, because they, the originals of reposts, or what they answer were not found:
-// the owner that was read may not have received them yet.
+// Fresh is like Select, for posts that were just created. absent marks posts that are omitted or
+// incomplete because they, their originals or their parents were not found: the owner that was read
+// may not have received them yet.
 func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) (shown []*social.Post, absent []bool, err error) {
 	seen, err := s.resolve(ctx, viewer, ids)
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *Service) Fresh(ctx context.Context, viewer social.Identity, ids []strin
 	return shown, absent, err
 }
 
-// sift clears the posts that do not match f, as far as that can be told without their
+// applyFilter clears the posts that do not match f, as far as that can be determined without their
 // parents.
 func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []resolved, f social.PostFilter) error {
 	if f.Unmuted {
@@ -104,8 +104,8 @@ func (s *Service) sift(ctx context.Context, viewer social.Identity, seen []resol
 	return nil
 }
 
-// passes reports whether a post matches f, as far as that can be told without its parent:
-// whoever may not see the parent sees no reply.
+// passes reports whether a post matches f, as far as that can be determined without its parent: to
+// a viewer who may not see the parent, the post is not a reply.
 func passes(v resolved, f social.PostFilter) bool {
 	switch {
 	case f.Public && (v.post.Visibility != social.Public || v.original != nil),
@@ -122,8 +122,8 @@ func passes(v resolved, f social.PostFilter) bool {
 	return true
 }
 
-// Seen reports for each id whether Select would return the post to the viewer, given a filter that does
-// not ask for replies. It costs less than Select.
+// Seen reports for each id whether Select would return the post to the viewer, given a filter that
+// does not select by replies. It is cheaper than Select.
 func (s *Service) Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error) {
 	seen, err := s.resolve(ctx, viewer, ids)
 	if err == nil {

@@ -14,13 +14,13 @@ import (
 	"grapevine/store"
 )
 
-// screens holds a viewer's filters and muted threads.
+// viewerFilters holds a viewer's filters and muted threads.
 type screens struct {
 	filters []screen
 	threads map[string]time.Time // when each was muted
 }
 
-// screen is a filter that is prepared for matching.
+// compiledFilter is a filter that is prepared for matching.
 type screen struct {
 	social.ContentFilter
 	keywords text.Keywords
@@ -34,8 +34,8 @@ func weighScreens(_ string, s screens) uint32 {
 	return uint32(accountBytes * (1 + entries))
 }
 
-// screensOf returns a viewer's filters and muted threads, and none while they cannot be read. The
-// viewer's account says whether there are any, so most viewers cost no further read.
+// filtersOf returns a viewer's filters and muted threads, or none if they cannot be read. The
+// viewer's account records whether there are any, so most viewers need no extra read.
 func (s *Service) screensOf(ctx context.Context, viewer social.Identity) (screens, error) {
 	if viewer.Anonymous() {
 		return screens{}, nil

@@ -54,7 +54,7 @@ func (e edition) compare(o edition) int {
 	return cmp.Or(cmp.Compare(o.birth.Time, e.birth.Time), o.birth.Dot.Compare(e.birth.Dot), cmp.Compare(o.id, e.id))
 }
 
-// historyChunk bounds the edits read at once.
+// historyChunk is the maximum number of edits read at once.
 const historyChunk = 100
 
 func (h *history) read(ctx context.Context) error {

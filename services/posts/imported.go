@@ -11,11 +11,10 @@ import (
 	"grapevine/store"
 )
 
-// Imported completes a post which was written elsewhere, and returns the mutations that make it in
-// its author's slot. P has its id, author, text, visibility and what it replies to, and in To any
-// recipients, who replace the mentions of a direct post. Called has the ids of the users whom texts
-// call, by their names. The post keeps its time, and nobody is told of it.
-// The error is Invalid if a post cannot be like this.
+// Imported completes a post that was written elsewhere, and returns the mutations that create it in
+// its author's slot. p must have its id, author, text, visibility and parent, and any recipients in
+// To; these replace the mentions of a direct post. called maps mentioned names to user ids. The
+// post keeps its time, and notifies nobody. The error is Invalid if the post is not valid.
 func (s *Service) Imported(p social.Post, called map[string]string, now time.Time) (social.Post, []store.Mutation, error) {
 	p.Text = text.Lines(p.Text)
 	if err := validate(social.NewPost{Text: p.Text, Visibility: p.Visibility}); err != nil {
@@ -35,7 +34,7 @@ func (s *Service) Imported(p social.Post, called map[string]string, now time.Tim
 	return p, ms, nil
 }
 
-// Called returns the ids of the users whom texts call, by their names.
+// ResolveMentions returns the ids of the users that the texts mention, by name.
 func (s *Service) Called(ctx context.Context, texts []string) (map[string]string, error) {
 	var names []string
 	called := map[string]string{}

@@ -10,9 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// Like records that who likes a post; for a repost, the original. Repeating it has no
-// effect. The authoritative row lies in who's slot; fan-out writes the one beside the
-// post.
+// Like records that who likes a post or, for a repost, the original. Repeating it has no effect.
+// The source row is in who's slot; fan-out writes the reverse index row under the post.
 func (s *Service) Like(ctx context.Context, who social.Identity, id string) error {
 	p, err := s.Subject(ctx, who, id)
 	if err != nil {

@@ -16,8 +16,8 @@ const newestMarks = 256
 // markKinds are the families of marks.
 var markKinds = [...]store.Family{schema.FamilyLiked, schema.FamilyReposted, schema.FamilyBookmarked}
 
-// marked holds the newest likes and reposts of a viewer. It is complete for posts whose
-// ids are not less than since.
+// marked holds the newest likes and reposts of a viewer. It is complete for posts whose ids are at
+// least since.
 type marked struct {
 	posts map[string]social.PostViewer
 	since string
@@ -39,7 +39,7 @@ func (s *Service) marks(ctx context.Context, viewer social.Identity, posts []*vi
 		return nil, nil
 	}
 	slot, _ := social.SlotOf(viewer.User)
-	newest := marked{since: "~"} // after all ids
+	newest := marked{since: "~"} // sorts after all ids
 	if s.current(ctx, store.Slot(slot)) || s.marksOf.Subscribed(ctx, store.Slot(slot)) {
 		var err error
 		if newest, err = s.newestMarks(ctx, viewer.User); err != nil {

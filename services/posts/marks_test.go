@@ -84,8 +84,8 @@ func TestMarksNeedALogInAndAPostThatIsSeen(t *testing.T) {
 	wantKind(t, "history of what eve does not see", err, social.NotFound, "")
 }
 
-// TestAMarkOfAPostThatIsHiddenNowCanBeTakenBack: a former follower no longer sees a
-// followers-only post but can still remove the like.
+// TestMarkOnHiddenPostCanBeRemoved: a former follower no longer sees a followers-only post but can
+// still remove the like.
 func TestAMarkOfAPostThatIsHiddenNowCanBeTakenBack(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

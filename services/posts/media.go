@@ -12,8 +12,8 @@ import (
 	"grapevine/store"
 )
 
-// media returns what who uploaded for a post, in the order of ids. A file belongs to one
-// post only, and ends with it.
+// media returns who's uploads for a post, in the order of ids. A file belongs to only one post, and
+// is deleted with it.
 func (s *Service) media(ctx context.Context, who social.Identity, post string, ids []string) ([]social.Media, error) {
 	if len(ids) > social.MaxPictures {
 		return nil, social.InvalidField("media", "a post can have at most %d images, or one video or audio file", social.MaxPictures)
@@ -41,11 +41,11 @@ func (s *Service) media(ctx context.Context, who social.Identity, post string, i
 	return all, nil
 }
 
-// uploadLife is how long an upload can be put into a post. After a day it is removed, and might
-// be gone before a post that took it at the last moment is known everywhere.
+// uploadLife is how long an upload can be attached to a post. It is removed after a day, possibly
+// before a post that attached it at the last moment has reached all owners.
 const uploadLife = 23 * time.Hour
 
-// medium returns something that who uploaded, or NotFound.
+// medium returns one of who's uploads, or NotFound.
 func (s *Service) medium(ctx context.Context, who social.Identity, id string) (schema.Medium, error) {
 	none := social.Errorf(social.NotFound, "you have no upload %.40q; uploads that are not attached to a post expire after a day", id)
 	if _, ok := social.SlotOf(id); !ok {
@@ -66,7 +66,7 @@ func (s *Service) medium(ctx context.Context, who social.Identity, id string) (s
 	return m, err
 }
 
-// changeMedia returns the mutations for the uses of media by a post that had others.
+// changeMedia returns the mutations that change a post's media from had to has.
 func changeMedia(post string, had, has []social.Media) []store.Mutation {
 	missing := func(m social.Media, in []social.Media) bool {
 		return !slices.ContainsFunc(in, func(o social.Media) bool { return o.ID == m.ID })
@@ -85,7 +85,7 @@ func changeMedia(post string, had, has []social.Media) []store.Mutation {
 	return ms
 }
 
-// exchange gives p other media, and adds the mutations for it to those of an edit.
+// replaceMedia replaces the media of p, and appends the mutations for that to edit.
 func (s *Service) exchange(ctx context.Context, who social.Identity, p *social.Post, ids []string, edit []store.Mutation) ([]store.Mutation, error) {
 	has, err := s.media(ctx, who, p.ID, ids)
 	if err != nil {

@@ -24,7 +24,7 @@ func (s *Service) MuteThread(ctx context.Context, who social.Identity, id string
 		return fmt.Errorf("read muted threads of %s: %w", who.User, err)
 	}
 	var ms []store.Mutation
-	if !slices.ContainsFunc(muted, func(e store.Entry) bool { return e.Key == key }) { // else it keeps its time
+	if !slices.ContainsFunc(muted, func(e store.Entry) bool { return e.Key == key }) { // an existing mute keeps its time
 		ms = append(ms, store.Mutation{Key: key, Op: store.Put})
 		for _, e := range muted[min(len(muted), social.MaxMutedThreads-1):] {
 			ms = append(ms, store.Mutation{Key: e.Key, Op: store.Remove})
@@ -33,7 +33,7 @@ func (s *Service) MuteThread(ctx context.Context, who social.Identity, id string
 	return schema.Behind(s.mark(ctx, append(ms, schema.Set(schema.User(who.User), schema.Flag(schema.FieldFilters, true)))...))
 }
 
-// UnmuteThread undoes MuteThread. The notifications that it held back appear.
+// UnmuteThread undoes MuteThread. The notifications that were suppressed become visible.
 func (s *Service) UnmuteThread(ctx context.Context, who social.Identity, id string) error {
 	key, err := s.threadKey(ctx, who, id)
 	if err != nil {
@@ -84,8 +84,8 @@ func (s *Service) mutedSince(ctx context.Context, sc screens, posts []*view) ([]
 	return since, err
 }
 
-// threads returns the id of the first post in the thread of each post, "" for nil. A reply records
-// it, unless an import or an earlier release wrote the reply; then the posts above are followed.
+// threads returns the id of the root of each post's thread, or "" for nil. A reply records its
+// root, unless an import or an earlier release wrote it; in that case its ancestors are read.
 func (s *Service) threads(ctx context.Context, posts []*view) ([]string, error) {
 	threads, posts := make([]string, len(posts)), slices.Clone(posts)
 	for range maxAncestors {
@@ -110,7 +110,7 @@ func (s *Service) threads(ctx context.Context, posts []*view) ([]string, error) 
 }
 
 // threadField returns the field that records the thread of a new post. There is none if the post is
-// no reply, or if the posts above cannot be read.
+// not a reply, or if its ancestors cannot be read.
 func (s *Service) threadField(ctx context.Context, p social.Post) ([]store.FieldValue, error) {
 	if p.ReplyTo == "" {
 		return nil, nil

@@ -11,13 +11,13 @@ import (
 	"grapevine/store"
 )
 
-// page is the posts of their home that a viewer asked for last. Apps ask for the same ones again
-// and again; from the second time on, they are kept complete.
+// page is the home timeline page that a viewer requested last. Apps request the same page
+// repeatedly; from the second request on, the complete posts are cached.
 type page struct {
 	ids   []string
-	shown []*social.Post // nil if they are not kept
+	shown []*social.Post // nil if not cached
 	slots []dependency   // of all rows on which shown depends
-	made  uint64         // by the clock, before any of them was read
+	made  uint64         // the value of clock before any of them was read
 }
 
 // dependency is a slot with its version from before its rows were read.
@@ -46,23 +46,23 @@ func weighPage(_ string, p page) uint32 {
 	return uint32(size)
 }
 
-// clock counts changes, and knows the last of each slot.
+// clock counts changes, and records the latest change to each slot.
 type clock struct {
 	now     atomic.Uint64
 	changed [store.Slots]atomic.Uint64
 }
 
-// note must follow the invalidation of all caches from which pages are made.
+// note must be called after invalidating all caches that pages are built from.
 func (c *clock) note(keys []store.Key) {
 	now := c.now.Add(1)
 	for _, k := range keys {
-		if k.Family != schema.FamilyHome && k.Family != schema.FamilyNotification { // many, and shown by no post
+		if k.Family != schema.FamilyHome && k.Family != schema.FamilyNotification { // frequent, and never affect a post
 			c.changed[k.Slot].Store(now)
 		}
 	}
 }
 
-// holds reports whether nothing has changed on which a page depends.
+// isValid reports whether nothing that a page depends on has changed.
 func (s *Service) holds(ctx context.Context, p page) bool {
 	for _, d := range p.slots {
 		if d.version != 0 {
@@ -94,11 +94,13 @@ func (s *Service) home(ctx context.Context, viewer social.Identity, ids []string
 	return shown, err
 }
 
-// referenceDepth leads from a repost to its original, and on to what that answers or quotes.
+// referenceDepth is enough to follow a repost to its original, and from there to its parent or
+// quoted post.
 const referenceDepth = 2
 
-// depend adds the slots of posts, hidden or not, and of whom and what they refer to. It reports
-// whether this node is told of all that changes them: polls and large counts change with time.
+// addDependencies adds the slots of posts, hidden or not, and of the users and posts that they
+// refer to. It reports whether this node is notified of every change to them; polls and large
+// counts change with time alone.
 func (s *Service) depend(ctx context.Context, p *page, ids []string, depth int) bool {
 	for _, id := range ids {
 		p.slots = append(p.slots, s.dependency(schema.Post(id).Slot))

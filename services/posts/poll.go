@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// lastEnd is a time that every client can show.
+// maxPollEnd is the latest end of a poll, a time that every client can display.
 var lastEnd = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func validatePoll(p *social.NewPoll, now time.Time) error {
@@ -36,8 +36,8 @@ func validatePoll(p *social.NewPoll, now time.Time) error {
 	return nil
 }
 
-// Vote gives who's vote in the poll of a post, in place of an earlier one. Choices are places in the
-// options, from 0. It fails with Conflict if the poll has ended.
+// Vote casts who's vote in the poll of a post, replacing an earlier one. Choices are zero-based
+// indexes into the options. It fails with Conflict if the poll has ended.
 func (s *Service) Vote(ctx context.Context, who social.Identity, id string, choices []int) error {
 	p, err := s.Subject(ctx, who, id)
 	switch {
@@ -77,7 +77,7 @@ func (s *Service) keepsQuestion(ctx context.Context, p social.Post, patch social
 	return nil
 }
 
-// result is the count of a poll. It is cached like the counts of a post.
+// result is the tally of a poll. It is cached like the counts of a post.
 type result struct {
 	schema.Tally
 	at time.Time
@@ -85,7 +85,7 @@ type result struct {
 
 func weighResult(string, result) uint32 { return 2 * countedBytes }
 
-// addPolls sets the polls of posts as they stand for the viewer.
+// addPolls sets the current state of the posts' polls for the viewer.
 func (s *Service) addPolls(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	var polls []*social.Poll
 	var votes []store.Key
@@ -123,7 +123,7 @@ func (s *Service) result(ctx context.Context, post string) (result, error) {
 	}
 	r := result{tally, at}
 	if r.Voters > countSmall {
-		s.results.Put(post, r, s.results.Drops(post)) // it expires by age, whatever came meanwhile
+		s.results.Put(post, r, s.results.Drops(post)) // expires by age, regardless of concurrent changes
 	} else if current {
 		s.results.Put(post, r, drops)
 	}

@@ -1,10 +1,10 @@
 // Package posts creates, changes and serves posts, and decides who may see them.
 //
-// A post lies in its author's slot. Pages refer to posts by id, and Views turns the ids into
-// posts as one viewer sees them. These share memory with the caches, so callers must not
-// modify them. Posts of partitions that this node owns are cached until Invalidate drops them,
-// before the write that changed them is acknowledged. Those of other partitions are cached
-// while an owner pushes their changes to this node.
+// A post is stored in its author's slot. Pages refer to posts by id, and Views turns the ids into
+// posts as one viewer sees them. These share memory with the caches, so callers must not modify
+// them. Posts of partitions that this node owns are cached until Invalidate drops them, before the
+// write that changed them is acknowledged. Those of other partitions are cached while an owner
+// pushes their changes to this node.
 package posts
 
 import (
@@ -38,11 +38,11 @@ type Config struct {
 	Users Directory
 	// Relations looks up blocks, mutes and follows. If nil, none are considered.
 	Relations Relations
-	// Policy vets what members write. If nil, everything is allowed.
+	// Policy checks what members write. If nil, everything is allowed.
 	Policy Policy
 	// HasOlderNode reports whether the cluster has a node of the previous release. Nil means never.
 	HasOlderNode func() bool
-	// PublicURL is the cluster's address. If it is set, @name@host is a mention on its host alone.
+	// PublicURL is the cluster's address. If it is set, @name@host is a mention only for its host.
 	PublicURL string
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
@@ -52,8 +52,9 @@ type Config struct {
 	Current func(ctx context.Context, slot store.Slot) bool
 	// Subscriptions, which may be nil, lets the caches answer for other slots too.
 	Subscriptions store.Subscriptions
-	// CacheBytes bounds the cache of posts. 0 means 32 MiB. The caches of pages, of counts
-	// and of viewers' likes and reposts get a quarter of it each, those of accounts and polls an eighth.
+	// CacheBytes is the maximum size of the post cache. 0 means 32 MiB. The caches of pages, of
+	// counts and of viewers' likes and reposts each get a quarter of that, and those of accounts
+	// and polls an eighth.
 	CacheBytes uint64
 }
 

@@ -295,7 +295,7 @@ func TestAKeyIsKnownWhereNoMajorityCanBeAsked(t *testing.T) {
 	}
 }
 
-// lonely is a store that reaches one owner of three.
+// minorityStore is a store that reaches one owner of three.
 type lonely struct{ store.Rows }
 
 func (l lonely) Get(ctx context.Context, k store.Key) (crdt.Row, error) {

@@ -217,7 +217,7 @@ func (s *Service) cached(id string, current bool) (*view, bool) {
 
 // want is a post to be read from the store.
 type want struct {
-	at      int // its place in the page
+	at      int // its index in the page
 	key     store.Key
 	current bool   // whether it may be cached
 	changes uint64 // the cache's drop count before the read
@@ -226,7 +226,8 @@ type want struct {
 // slotAccounts is more accounts than a slot usually has.
 const slotAccounts = 32
 
-// prefetch gets posts that other nodes own together with their counts and authors, which are in the same slots.
+// prefetch fetches posts that other nodes own, together with their counts and authors, which are in
+// the same slots.
 func (s *Service) prefetch(ctx context.Context, wanted []want) {
 	var lists [][]store.Read
 	for _, w := range wanted {

@@ -184,7 +184,7 @@ func TestCachedPostsAreNotReadAgainAndOthersInOneRead(t *testing.T) {
 	for range 40 {
 		ids = append(ids, f.post(t, f.ann, social.NewPost{Text: "x"}).ID)
 	}
-	// The posts, their counts of all kinds, what bob did, which are three lists, and whether he has filters.
+	// The posts, all their counts, bob's three lists of marks, and whether he has filters.
 	for round, want := range []int{1 + 1 + 3 + 1, 0} {
 		before, _ := f.rows.Counts()
 		if _, err := f.Views(t.Context(), f.bob, ids); err != nil {

@@ -61,8 +61,8 @@ func (s *Service) Unrepost(ctx context.Context, who social.Identity, id string) 
 	return unseen
 }
 
-// takeBack removes all reposts of a post by who; there are two if both sides of a network
-// split made one. It also removes the reposts in further.
+// removeReposts removes all of who's reposts of a post; there are two if both sides of a network
+// split created one. It also removes the reposts in further.
 func (s *Service) takeBack(ctx context.Context, who social.Identity, original string, further ...string) error {
 	key := schema.Reposted(who.User, original)
 	row, err := s.rows.Get(ctx, key)

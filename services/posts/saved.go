@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// savedAtOnce bounds one scan of an account's likes or bookmarks.
+// savedAtOnce is the maximum number of likes or bookmarks per scan.
 const savedAtOnce = 1000
 
 // Saved lists the posts that who has liked or bookmarked and may still see, the latest like or

@@ -18,7 +18,7 @@ func TestSavedPostsAreListedInTheOrderOfSaving(t *testing.T) {
 	for _, text := range strings.Fields("a b c d e") {
 		ids[text] = f.post(t, f.ann, social.NewPost{Text: text}).ID
 	}
-	// The clock stands still, and a repetition keeps the place.
+	// The clock is stopped, and repeating an action keeps its position.
 	for _, text := range strings.Fields("c a e b d c") {
 		if err := f.Bookmark(ctx, f.bob, ids[text]); err != nil {
 			t.Fatal(err)
@@ -44,7 +44,7 @@ func TestSavedPostsAreListedInTheOrderOfSaving(t *testing.T) {
 	list("b", social.MarkBookmark, "", second.Prev, 1)
 	list("d", social.MarkBookmark, first.Next, "", 10)
 
-	// An imported like has the time that its source gave.
+	// An imported like keeps its original time.
 	if err := f.Like(ctx, f.bob, ids["a"]); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestAnUnlistedPostIsReadByAnyoneAndCarriedIntoNoPublicList(t *testing.T) {
 	_, err = f.Create(ctx, f.bob, social.NewPost{Text: "hi", Language: "not a language"})
 	wantKind(t, "a wrong language", err, social.Invalid, "language")
 
-	// A release that ignores the field sees a post for followers.
+	// A release that ignores the field sees a followers-only post.
 	row, err := f.rows.Get(ctx, schema.Post(p.ID))
 	if err != nil {
 		t.Fatal(err)

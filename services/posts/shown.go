@@ -10,9 +10,9 @@ import (
 	"grapevine/store"
 )
 
-// resolved is a post as one viewer sees it. original is set for a repost. parent is the post
-// that the subject answers; it stays nil until findParents has confirmed that the viewer
-// may see that post. absent means that the post, its original or its parent was not found.
+// resolved is a post as one viewer sees it. original is set for a repost. parent is the post that
+// the subject replies to; it stays nil until findParents has confirmed that the viewer may see that
+// post. absent means that the post, its original or its parent was not found.
 type resolved struct {
 	*view
 	original *view
@@ -20,7 +20,7 @@ type resolved struct {
 	parent   *view
 	quoted   *view                // set like parent
 	poll     *social.Poll         // set by addPolls
-	in       social.FilterContext // of the list that shows it, if that has one
+	in       social.FilterContext // the context of the list that shows it, if any
 }
 
 // subject returns the post itself, or the original of a repost. Likes and counts refer to
@@ -73,8 +73,8 @@ func (s *Service) addOriginals(ctx context.Context, viewer social.Identity, all 
 	return nil
 }
 
-// findParents sets the posts that others answer or quote, as far as the viewer may see them. It
-// reads those that are not among seen together.
+// findParents sets the parent and quoted post of each post, if the viewer may see them. Those that
+// are not in seen are fetched in one batch.
 func (s *Service) findParents(ctx context.Context, viewer social.Identity, seen []resolved) error {
 	if !slices.ContainsFunc(seen, func(v resolved) bool {
 		return v.view != nil && (v.subject().post.ReplyTo != "" || v.subject().post.Quote != "")
@@ -117,8 +117,8 @@ func (s *Service) findParents(ctx context.Context, viewer social.Identity, seen 
 	return nil
 }
 
-// single returns a post that the viewer may see, with the present names of those whom it
-// mentions, and without its parent if that is hidden or cannot be read.
+// single returns a post that the viewer may see, with the current names of the mentioned users, and
+// without its parent if that is hidden or cannot be read.
 func (s *Service) single(ctx context.Context, viewer social.Identity, p social.Post) (social.Post, error) {
 	seen := []resolved{{view: &view{post: p}}}
 	err := s.findParents(ctx, viewer, seen)
@@ -206,8 +206,8 @@ func at[T any](all []T, i int) *T {
 	return nil
 }
 
-// assemble returns the post as its viewer sees it, given the names of those whom it mentions.
-// It shares slices with the cached post.
+// assemble returns the post as its viewer sees it, given the names of the mentioned users. It
+// shares slices with the cached post.
 func (s resolved) assemble(names map[string]string, counts *social.PostCounts, marks *social.PostViewer) *social.Post {
 	p := s.post
 	p.ReplyTo, p.ReplyToAuthor, p.Quote, p.Poll = "", "", "", nil

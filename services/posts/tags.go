@@ -55,7 +55,7 @@ func (s *Service) FollowedTags(ctx context.Context, who social.Identity) ([]stri
 	return schema.Others(entries), nil
 }
 
-// listedUnder reports whether the timeline of one of the hashtags has a post.
+// listedUnder reports whether a post is in the timeline of one of the hashtags.
 func listedUnder(p social.Post, tags []string) bool {
 	return p.Visibility == social.Public && slices.ContainsFunc(p.Tags, func(tag string) bool { return slices.Contains(tags, tag) })
 }

@@ -10,7 +10,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Bounds of a thread.
+// Limits of a thread.
 const (
 	maxAncestors   = 40
 	maxDepth       = 20  // of descendants; deeper ones are found through the thread of a reply
@@ -61,8 +61,8 @@ func (s *Service) Thread(ctx context.Context, viewer social.Identity, id string,
 	return thread, nil
 }
 
-// A thread's cursor is the path of ids from the post down to the last descendant that was
-// shown or, behind a long run of hidden ones, examined.
+// A thread's cursor is the path of ids from the post down to the last descendant that was shown or,
+// after a long run of hidden ones, examined.
 const cursorSeparator = "."
 
 func threadCursor(cursor string) ([]string, error) {

@@ -16,8 +16,8 @@ type Totals struct {
 	Latest    time.Time // of the newest open one; zero if there is none
 }
 
-// maxExamined bounds the posts whose visibility Totals reads. Older ones, up to social.MaxCount,
-// are counted where they are stored, and all pass for open.
+// maxExamined is the maximum number of posts whose visibility Totals reads. Older ones, up to
+// social.MaxCount, are counted by their owner, and are all treated as open.
 const maxExamined = 1000
 
 // Totals returns the totals of an author, given by id. It is not cached.

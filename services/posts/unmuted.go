@@ -22,7 +22,7 @@ func (s *Service) UnmutedReposts(ctx context.Context, viewer social.Identity, id
 // userLoader returns the users with some ids, with a zero User for each that is not shown.
 type userLoader = func(ctx context.Context, ids []string) ([]social.User, error)
 
-// unmutedUsers is unblocked, but also without the users whom the viewer is known to mute.
+// unmutedUsers is like unblocked, but also omits the users whom the viewer is known to mute.
 func (s *Service) unmutedUsers(viewer social.Identity) userLoader {
 	load := s.unblocked(viewer)
 	if s.relations == nil || viewer.Anonymous() {

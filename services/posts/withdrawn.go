@@ -6,9 +6,9 @@ import (
 	"grapevine/services/social"
 )
 
-// Withdrawn reports for each deleted post whether Fresh would have returned it to the
-// viewer. Of a post, ID, Author, Visibility, Mentions, Tags and RepostOf must be set;
-// Mentions are its recipients, as in schema.Audience.
+// Withdrawn reports for each deleted post whether Fresh would have returned it to the viewer. Each
+// post must have ID, Author, Visibility, Mentions, Tags and RepostOf set; Mentions are its
+// recipients, as in schema.Audience.
 func (s *Service) Withdrawn(ctx context.Context, viewer social.Identity, gone []social.Post, f social.PostFilter) ([]bool, error) {
 	if len(gone) == 0 {
 		return nil, nil

@@ -73,9 +73,9 @@ func (s *Service) create(ctx context.Context, who social.Identity, n social.NewP
 	return p, nil
 }
 
-// Check returns the error with which Create would refuse a post at a time, as far as it is known now.
-// It also returns the post to keep until then. That has its visibility, and ids for the names in its To
-// and its text: a name may pass to another account.
+// Check returns the error with which Create would reject a post at the given time, as far as is
+// known now. It also returns the post to store until then. That post has its visibility set, and
+// ids for the names in its To and its text, because a name may pass to another account.
 func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPost, at time.Time) (social.NewPost, error) {
 	kept := n
 	if err := admit(who, &kept); err != nil {
@@ -98,7 +98,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, n social.NewPo
 
 var errAnonymous = social.Errorf(social.Unauthenticated, "log in to post")
 
-// admit checks a new post of who, and normalizes its text and language.
+// prepare validates a new post by who, and normalizes its text and language.
 func admit(who social.Identity, n *social.NewPost) error {
 	if who.Anonymous() {
 		return errAnonymous
@@ -195,12 +195,12 @@ func (s *Service) compose(ctx context.Context, who social.Identity, n *social.Ne
 	return p, nil
 }
 
-// warnsOfMedia reports whether a post has media and a content warning, which makes it sensitive:
-// apps hide only the text behind the warning.
+// hasMediaAndWarning reports whether a post has both media and a content warning. That makes it
+// sensitive, because apps hide only the text behind the warning.
 func warnsOfMedia(p social.Post) bool { return p.ContentWarning != "" && len(p.Media) > 0 }
 
-// quotable reports whether a post may be quoted by another. A public post would carry an unlisted
-// one into public timelines.
+// quotable reports whether one post may be quoted by another. A public post would expose an
+// unlisted one in public timelines.
 func quotable(quoted, by social.Visibility) bool {
 	return quoted == social.Public || quoted == social.Unlisted && by != social.Public
 }
@@ -219,9 +219,9 @@ func (s *Service) referred(ctx context.Context, who social.Identity, field, id s
 	return v.subject().post, nil
 }
 
-// creation returns the write that creates a post and its entries in the index of the
-// author's posts, in the author's home timeline and, if it is direct, among the author's
-// conversations. All lie in the author's slot.
+// creation returns the write that creates a post and its entries in the index of the author's
+// posts, in the author's home timeline and, if it is direct, in the author's conversations. All are
+// in the author's slot.
 func creation(p social.Post, answered string) store.Write {
 	post := store.Mutation{Key: schema.Post(p.ID), Op: store.Put, Value: schema.EncodePost(p)}
 	post.Fields = schema.Named(p.Text, p.Entities)
@@ -286,12 +286,13 @@ func (s *Service) Revise(ctx context.Context, who social.Identity, id string, pa
 		return social.Post{}, fmt.Errorf("edit post %s: %w", id, schema.Behind(err))
 	}
 	if patch.Sensitive != nil {
-		return s.Get(ctx, who, id) // the mark of a moderator stays
+		return s.Get(ctx, who, id) // a moderator's sensitive flag still applies
 	}
 	return p, nil
 }
 
-// cover changes the warning of p and whether it is sensitive, and adds that to the mutation of its row.
+// setWarning changes the content warning and sensitive flag of p, and adds them to the mutation of
+// its row.
 func cover(p *social.Post, patch social.PostPatch, m *store.Mutation) error {
 	if patch.ContentWarning != nil {
 		p.ContentWarning, m.Fields = *patch.ContentWarning, append(m.Fields, schema.Text(schema.FieldWarning, *patch.ContentWarning))
@@ -314,13 +315,14 @@ func setLanguage(p *social.Post, to *string, m *store.Mutation) (err error) {
 	return err
 }
 
-// reword gives p another text, and returns the mutations for it. The first is of the post.
+// setText replaces the text of p, and returns the mutations for that. The first one changes the
+// post row.
 func (s *Service) reword(ctx context.Context, p *social.Post, t, host string) ([]store.Mutation, error) {
 	at := s.now().UTC().Truncate(time.Millisecond)
 	found, users, err := s.named(ctx, t, append(s.hosts(host), text.HostsOf(p.Text, p.Entities)...), nil)
 	switch {
 	case errors.Is(err, store.ErrUnavailable):
-		users = map[string]string{} // whom the post mentioned before
+		users = map[string]string{} // the users that the post mentioned before
 		for _, e := range p.Entities {
 			users[e.Username] = e.User
 		}
@@ -385,7 +387,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, id string) er
 	return nil
 }
 
-// Removal returns the mutations that delete a post which is no repost. They fail with
+// Removal returns the mutations that delete a post that is not a repost. They fail with
 // store.ErrNotFound if it is gone.
 func Removal(p social.Post) []store.Mutation {
 	removal := schema.PostRemoval(p.Author, p.ID)

@@ -27,8 +27,8 @@ var (
 	errNoTitle = errors.New("the page has no title")
 )
 
-// read makes a preview of what the head of a page says of it. The texts are plain: what
-// looks like markup in them is text.
+// read builds a preview from the metadata in a page's head. The texts are plain text, even where
+// they look like markup.
 func read(r io.Reader, contentType string) (social.Preview, error) {
 	if kind, _, err := mime.ParseMediaType(contentType); err != nil || kind != "text/html" && kind != "application/xhtml+xml" {
 		return social.Preview{}, errNoPage
@@ -49,8 +49,9 @@ func read(r io.Reader, contentType string) (social.Preview, error) {
 	return p, nil
 }
 
-// decodedHead is head for a page in any charset. That is the one of its byte order mark, of its
-// Content-Type, or of a meta element anywhere in its head; else UTF-8 if it is valid, or Windows-1252.
+// decodedHead is like head, for a page in any charset. The charset comes from the byte order mark,
+// the Content-Type, or a meta element anywhere in the head. The default is UTF-8 if the page is
+// valid UTF-8, and otherwise Windows-1252.
 func decodedHead(page *bufio.Reader, contentType string) map[string]string {
 	mark, _ := page.Peek(3) // or fewer
 	if known, _, certain := charset.DetermineEncoding(mark, contentType); certain {
@@ -61,7 +62,7 @@ func decodedHead(page *bufio.Reader, contentType string) map[string]string {
 	_, params, _ := mime.ParseMediaType(said["content-type"])
 	declared, name := charset.Lookup(cmp.Or(said["charset"], params["charset"]))
 	switch {
-	case strings.HasPrefix(name, "utf-"): // markup that was read as ASCII is not in UTF-16, whatever it says
+	case strings.HasPrefix(name, "utf-"): // markup that was readable as ASCII is not UTF-16, whatever it declares
 		return said
 	case declared == nil && utf8.ValidString(strings.Join(slices.Collect(maps.Values(said)), " ")):
 		return said
@@ -71,8 +72,8 @@ func decodedHead(page *bufio.Reader, contentType string) map[string]string {
 	return head(html.NewTokenizer(declared.NewDecoder().Reader(&raw)))
 }
 
-// head returns what a page says of itself before its body begins, or as far as it comes:
-// the first of each name, and the title.
+// head returns the metadata before a page's body, or up to the end of the input: the first value of
+// each name, and the title.
 func head(z *html.Tokenizer) map[string]string {
 	said := map[string]string{}
 	note := func(name, text string) {
@@ -104,7 +105,7 @@ func head(z *html.Tokenizer) map[string]string {
 	}
 }
 
-// clean puts a text on one line of at most so many characters.
+// clean collapses a text to one line and truncates it to most characters.
 func clean(text string, most int) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && !unicode.IsSpace(r) {

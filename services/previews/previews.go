@@ -1,6 +1,6 @@
-// Package previews tells what is behind the links in posts. A node asks a website only for
-// somebody who sees a post with the link, so that nobody can have it fetch an address in
-// secret, and it keeps the answer for all who see the link later.
+// Package previews creates previews of the links in posts. A node fetches a page only for a user
+// who can see a post with the link, so nobody can make it fetch a URL secretly. The result is
+// cached for later viewers.
 package previews
 
 import (
@@ -16,27 +16,27 @@ import (
 
 const (
 	kept      = 24 * time.Hour
-	keptWrong = 10 * time.Minute // pages that could not be read
+	keptWrong = 10 * time.Minute // for pages that could not be read
 	maxKept   = 4 << 20          // bytes of all previews
 	maxTime   = 6 * time.Second  // for one page
-	maxPage   = 1 << 20          // bytes that are read of one
-	maxAsked  = 16               // pages that are read at once
+	maxPage   = 1 << 20          // bytes read per page
+	maxAsked  = 16               // pages fetched concurrently
 )
 
-// Posts shows posts to those who may see them.
+// Posts returns posts to viewers who may see them.
 type Posts interface {
 	// View returns a post as the viewer sees it, or NotFound.
 	View(ctx context.Context, viewer social.Identity, id string) (*social.Post, error)
 }
 
-// Web reads pages of other websites.
+// Web fetches pages from other websites.
 type Web interface {
-	// Get returns the content type of a page and its content, which the caller closes. An
-	// error says why there is none, in words that anybody may read.
+	// Get returns a page's content type and its content, which the caller must close. Error
+	// messages must be safe to show to any user.
 	Get(ctx context.Context, url string) (contentType string, content io.ReadCloser, err error)
 }
 
-// Service makes previews. It is safe for concurrent use.
+// Service creates previews. It is safe for concurrent use.
 type Service struct {
 	posts Posts
 	web   Web
@@ -44,7 +44,7 @@ type Service struct {
 	pages *otter.Cache[string, social.Preview]
 }
 
-// New returns a Service. Without a web it has no previews.
+// New returns a Service. If web is nil, there are no previews.
 func New(posts Posts, web Web, now func() time.Time) (*Service, error) {
 	pages, err := otter.New(&otter.Options[string, social.Preview]{
 		MaximumWeight: maxKept,
@@ -58,13 +58,13 @@ func New(posts Posts, web Web, now func() time.Time) (*Service, error) {
 			return kept
 		}),
 		Clock:    clock(now),
-		Executor: func(fn func()) { fn() }, // no goroutine without an owner
+		Executor: func(fn func()) { fn() }, // start no background goroutines
 	})
 	return &Service{posts: posts, web: web, asked: make(chan struct{}, maxAsked), pages: pages}, err
 }
 
-// clock tells the cache the time. It does not tick, so the cache needs no goroutine: what
-// is too old goes when it is asked for, or makes room.
+// clock provides the time to the cache. It does not tick, so the cache needs no goroutine: expired
+// entries are removed when they are looked up or evicted.
 type clock func() time.Time
 
 func (c clock) NowNano() int64                      { return c().UnixNano() }
@@ -92,7 +92,7 @@ func (s *Service) Of(ctx context.Context, viewer social.Identity, id string) (so
 	return s.pages.Get(ctx, url, otter.LoaderFunc[string, social.Preview](s.load))
 }
 
-// load reads a page. It goes on when the one who asked has gone, for the others who wait.
+// load fetches a page. It continues if the first requester cancels, since others may be waiting.
 func (s *Service) load(ctx context.Context, url string) (social.Preview, error) {
 	select {
 	case s.asked <- struct{}{}:
@@ -118,7 +118,7 @@ func (s *Service) load(ctx context.Context, url string) (social.Preview, error) 
 	return p, nil
 }
 
-// firstLink returns where the first link in a text leads, or "".
+// firstLink returns the URL of the first link in a text, or "".
 func firstLink(s string) string {
 	for _, e := range text.Entities(s) {
 		if e.Type == text.Link {

@@ -28,7 +28,7 @@ func (s fakePosts) View(_ context.Context, viewer social.Identity, id string) (*
 	return &p, nil
 }
 
-// web answers with a page, and counts what it is asked.
+// web returns a page and counts the requests.
 type web struct {
 	kind, text string
 	wrong      error
@@ -136,7 +136,7 @@ func TestAPageIsAskedForOnceADayAndABrokenOneSooner(t *testing.T) {
 		c.web.asked.Store(0)
 		at := now
 		s := service(t, fakePosts{"p": {Text: "https://example.org/"}, "q": {Text: "again https://example.org/"}}, c.web, func() time.Time { return at })
-		_, _ = s.Of(t.Context(), ada, "p") // what it says is tested above
+		_, _ = s.Of(t.Context(), ada, "p") // the result is tested above
 		at = now.Add(c.after)
 		_, _ = s.Of(t.Context(), ada, "q")
 		if got := c.web.asked.Load(); got != c.want {
@@ -200,6 +200,6 @@ func TestOnlySoManyPagesAreReadAtOnce(t *testing.T) {
 	close(w.wait)
 	all.Wait()
 	if _, err := s.Of(t.Context(), ada, last); err != nil {
-		t.Errorf("afterwards: %v", err) // being busy is not remembered
+		t.Errorf("afterwards: %v", err) // overload errors are not cached
 	}
 }

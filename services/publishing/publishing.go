@@ -1,7 +1,7 @@
-// Package publishing is where every API hands in what an account wants others to see. It decides
-// whether a post is published, scheduled or held for a moderator. It applies the account's defaults,
-// and the limit on posting, which posts, reposts, messages, reports and uploads share. Imports and
-// scheduled jobs call the services behind it directly, and are not limited.
+// Package publishing is the entry point through which every API submits an account's content. It
+// decides whether a post is published, scheduled or held for a moderator. It applies the account's
+// defaults, and the rate limit that posts, reposts, messages, reports and uploads share. Imports
+// and scheduled jobs call the underlying services directly, and are not limited.
 package publishing
 
 import (
@@ -78,7 +78,7 @@ func (s *Service) Post(ctx context.Context, who social.Identity, n social.NewPos
 	return nil, &job, err
 }
 
-// hold keeps a post for the moderators, with the audience that it has now.
+// hold holds a post for the moderators, with its current audience.
 func (s *Service) hold(ctx context.Context, who social.Identity, n social.NewPost) (social.Job, error) {
 	n, err := s.Posts.Check(ctx, who, n, time.Now())
 	if err != nil && !errors.Is(err, social.ErrReview) {
@@ -123,7 +123,7 @@ func (s *Service) Report(ctx context.Context, who social.Identity, n social.NewR
 	return s.Moderation.Report(ctx, who, n)
 }
 
-// Upload stores a picture, video or sound for a post.
+// Upload stores an image, video or audio file for a post.
 func (s *Service) Upload(ctx context.Context, who social.Identity, file io.Reader, description string) (social.Media, error) {
 	if err := s.admit(ctx, who); err != nil {
 		return social.Media{}, err
@@ -131,7 +131,7 @@ func (s *Service) Upload(ctx context.Context, who social.Identity, file io.Reade
 	return s.Media.Upload(ctx, who, file, description)
 }
 
-// SetPicture changes a picture in the profile of who, given the account as it is now.
+// SetPicture changes an image in who's profile, given the current state of the account.
 func (s *Service) SetPicture(ctx context.Context, who social.Identity, user social.User, place media.Place, file io.Reader) (social.User, error) {
 	if err := s.admit(ctx, who); err != nil {
 		return user, err

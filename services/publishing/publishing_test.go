@@ -20,8 +20,8 @@ import (
 	"grapevine/store"
 )
 
-// world has the accounts ann, bob, cyd and fan. Bob follows cyd, and fan follows ann and bob. It keeps
-// scheduled and held posts as jobs do, and holds those that have the word lottery.
+// fixture has the accounts ann, bob, cyd and fan. Bob follows cyd, and fan follows ann and bob. It
+// stores scheduled and held posts as jobs do, and holds posts that contain the word lottery.
 type world struct {
 	publishing.Service
 	t         *testing.T
@@ -102,7 +102,7 @@ func (w *world) setDefaults(name string, patch social.PostingDefaultsPatch) {
 	must(w.users.SetPostingDefaults(w.t.Context(), w.who[name], w.who[name].User, patch))
 }
 
-// reaches checks the visibility of a post and who sees it, given as "followers: ann fan".
+// wantAudience checks the visibility of a post and who sees it, given as "followers: ann fan".
 func (w *world) reaches(p social.Post, want string) {
 	w.t.Helper()
 	got := string(p.Visibility) + ":"

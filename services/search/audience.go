@@ -12,19 +12,19 @@ import (
 	"grapevine/store"
 )
 
-// audience says which posts a viewer finds besides public ones, and which public ones they
-// do not. The zero audience is a visitor.
+// audience specifies which non-public posts a viewer can find, and which public ones are excluded.
+// The zero audience is a visitor.
 type audience struct {
-	Following []ulid.ULID `cbor:"7,keyasint,omitempty"` // authors whose posts for followers are searched
+	Following []ulid.ULID `cbor:"7,keyasint,omitempty"` // authors whose followers-only posts are searched
 	Without   []ulid.ULID `cbor:"8,keyasint,omitempty"` // authors whose posts are left out
 }
 
-// maxFollowing bounds the authors whose posts for followers are searched for one viewer.
-// If they follow more, those with the oldest accounts are.
+// maxFollowing is the maximum number of authors whose followers-only posts are searched for one
+// viewer. If the viewer follows more, the oldest accounts are used.
 const maxFollowing = 20_000
 
-// audienceOf returns the audience of a search for posts by an author, or by anybody if that
-// is empty. While the viewer's relations cannot be read, they find public posts only.
+// audienceOf returns the audience for a search of one author's posts, or of all posts if author is
+// empty. If the viewer's relations cannot be read, only public posts are found.
 func (s *Service) audienceOf(ctx context.Context, viewer social.Identity, author string) (audience, error) {
 	if viewer.Anonymous() {
 		return audience{}, nil

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// commonPosts is the number of posts from which a word is common: a few more hardly change
+	// commonPosts is the number of posts at which a word counts as common: a few more hardly change
 	// its weight in the ranking.
 	commonPosts = 100
 	// commonTime is how long the statistics of common words are reused.
@@ -37,8 +37,8 @@ func (c *commonWords) get(keys []string) (text.Statistics, bool) {
 	return stats, known
 }
 
-// put keeps the counts of a query's common words. It starts afresh if the number of posts has
-// changed by more than a twentieth.
+// put caches the counts of a query's common words. It clears the cache if the number of posts has
+// changed by more than 5%.
 func (c *commonWords) put(keys []string, stats text.Statistics) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

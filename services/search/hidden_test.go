@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// vocabulary has words that share beginnings and stems, and differ by single letters.
+// vocabulary has words that share prefixes and stems, and differ by single letters.
 var vocabulary = strings.Fields("grape grapes grappa vine vines wine wins press pressing oak zanzibar zander #harvest #hay l'école 葡萄酒")
 
 func anyWord(r *rand.Rand) string { return vocabulary[r.IntN(len(vocabulary))] }
@@ -26,7 +26,7 @@ func someWords(r *rand.Rand, most int) string {
 	return strings.Join(words, " ")
 }
 
-// anySearch returns a random search by everything that the query language has.
+// anySearch returns a random search that may use any feature of the query language.
 func anySearch(r *rand.Rand) social.Search {
 	part := func() string {
 		word := strings.TrimPrefix(anyWord(r), "#")
@@ -71,8 +71,8 @@ func (w *world) postAt(who social.Identity, text string, v social.Visibility, at
 	return id
 }
 
-// transcript returns everything that a viewer can observe of a search: each page with its
-// cursor and shards, and how much was asked of the cluster for it.
+// transcript returns everything that a viewer can observe of a search: each page with its cursor
+// and shards, and the number of requests to the cluster.
 func (w *world) transcript(who social.Identity, in social.Search, limit int) string {
 	w.t.Helper()
 	var b strings.Builder
@@ -93,8 +93,8 @@ func (w *world) transcript(who social.Identity, in social.Search, limit int) str
 	}
 }
 
-// A search gives the same pages, cursors and counts for the same work, whatever others
-// write that the viewer may not see.
+// Posts that the viewer may not see do not change a search's pages, cursors, counts or amount of
+// work.
 func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		for seed := range uint64(4) {
@@ -105,8 +105,8 @@ func TestPostsThatAViewerMayNotSeeChangeNothingOfASearch(t *testing.T) {
 					for i := range 6 {
 						users = append(users, w.signUp(fmt.Sprint("user", i), ""))
 					}
-					// reader follows user0 and user1. The others' posts for followers are hidden
-					// from them.
+					// reader follows user0 and user1, and cannot see the other users'
+					// followers-only posts.
 					reader := w.signUp("reader", "")
 					for _, u := range users[:2] {
 						w.write(store.Mutation{Key: schema.Following(reader.User, u.User), Op: store.Put})

@@ -28,7 +28,7 @@ type IndexerConfig struct {
 	Engine text.Engine
 	Log    store.ChangeLog
 	Rows   store.Rows
-	// Scan visits all rows of a partition as this node has them.
+	// Scan visits this node's rows of a partition.
 	Scan func(ctx context.Context, p store.Partition, visit func(store.Entry) error) error
 	// Partitions is the number of partitions.
 	Partitions func() int
@@ -49,8 +49,8 @@ type Indexer struct {
 	kicked chan struct{} // signals that the index is damaged
 	broken atomic.Bool
 
-	taken atomic.Uint64 // the last change indexed or held; unbegun until known
-	saved atomic.Uint64 // the position that the index on disk has surely reached
+	taken atomic.Uint64 // the last change indexed or held; notStarted until known
+	saved atomic.Uint64 // the position that the index on disk is known to have reached
 	waits atomic.Int64  // number of keys in held
 
 	mu      sync.RWMutex
@@ -58,7 +58,7 @@ type Indexer struct {
 
 	// The fields below are used only by Run.
 	analyzer     text.Analyzer
-	documentRoom []text.Document // of the last chunk, for the next
+	documentRoom []text.Document // buffers reused between chunks
 	postRoom     []social.Post
 	begun        bool                          // begin has succeeded
 	noted        uint64                        // the position stored in the index
@@ -72,17 +72,17 @@ type heldKeys struct {
 	keys  map[store.Key]bool
 }
 
-// unbegun is later than any change.
+// notStarted is later than any change.
 const unbegun = math.MaxUint64
 
 const (
 	readChunk  = 1000                   // changes read from the log at once
 	applyChunk = 128                    // rows indexed at once
 	pause      = 100 * time.Millisecond // time for changes to accumulate
-	maxHeld    = 100_000                // keys held; beyond that, partitions are indexed again
+	maxHeld    = 100_000                // keys held; beyond that, partitions are reindexed
 )
 
-// NewIndexer returns an indexer. It answers for no partition before Run.
+// NewIndexer returns an indexer. It serves no partition before Run is called.
 func NewIndexer(cfg IndexerConfig) *Indexer {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -103,7 +103,7 @@ func NewIndexer(cfg IndexerConfig) *Indexer {
 	return x
 }
 
-// answers reports whether this node answers searches of a partition.
+// answers reports whether this node serves searches of a partition.
 func (x *Indexer) answers(p store.Partition) bool { return x.isIndexed(p) && x.cfg.Serves(p) }
 
 func (x *Indexer) isIndexed(p store.Partition) bool {
@@ -144,7 +144,7 @@ func (x *Indexer) lag() float64 {
 	return lag
 }
 
-// damaged makes Run rebuild the index.
+// markDamaged makes Run rebuild the index.
 func (x *Indexer) damaged() {
 	x.broken.Store(true)
 	select {
@@ -156,7 +156,7 @@ func (x *Indexer) damaged() {
 // Run indexes until ctx ends.
 func (x *Indexer) Run(ctx context.Context) { x.log.Run(ctx) }
 
-// seen marks the index as broken if err reports damage. It returns err.
+// checkDamage marks the index as broken if err reports damage. It returns err.
 func (x *Indexer) seen(err error) error {
 	if errors.Is(err, text.ErrDamaged) {
 		x.broken.Store(true)
@@ -164,7 +164,7 @@ func (x *Indexer) seen(err error) error {
 	return err
 }
 
-// The names of the notes that the index stores about itself.
+// The names of the metadata entries that are stored in the index.
 const (
 	noteVersion = "version"
 	noteCursor  = "cursor" // the last change of the log that it includes
@@ -228,7 +228,7 @@ func (x *Indexer) restore(s text.Snapshot) error {
 	return nil
 }
 
-// renew empties the index; tend fills it again.
+// reset empties the index; maintain rebuilds it.
 func (x *Indexer) renew() error {
 	x.mu.Lock()
 	clear(x.indexed)
@@ -244,8 +244,8 @@ func (x *Indexer) renew() error {
 	}})
 }
 
-// note stores in the index up to which change it is complete. The log's cursor follows once
-// this is on disk, since the log may drop what is before the cursor.
+// checkpoint stores in the index the position up to which it is complete. The log cursor advances
+// only once this is on disk, since the log may drop changes before the cursor.
 func (x *Indexer) note() error {
 	at := x.log.After()
 	for _, h := range x.held {

@@ -18,8 +18,8 @@ import (
 	"grapevine/services/social"
 )
 
-// what is a search as sent to the nodes that answer it. Author is an id, and Query has
-// been validated.
+// params is a search as sent to the nodes that answer it. Author is an id, and Query has been
+// validated.
 type what struct {
 	Query    string            `cbor:"1,keyasint"`
 	Type     social.SearchType `cbor:"2,keyasint"`
@@ -39,7 +39,7 @@ func (w what) parse() (*text.Query, error) {
 	return text.ParsePosts(w.Query, text.Filter{Author: w.Author, Tag: w.Tag, Language: w.Language})
 }
 
-// made reports whether an id's time is in the range that is searched.
+// inTimeRange reports whether an id's time is in the range that is searched.
 func (w what) made(id string) bool {
 	if w.Since == 0 && w.Until == 0 {
 		return true
@@ -52,7 +52,7 @@ func (w what) made(id string) bool {
 	return (w.Since == 0 || at >= w.Since) && (w.Until == 0 || at < w.Until)
 }
 
-// read validates a client's search and converts it, except for the author.
+// parseParams validates a client's search and converts it, except for the author.
 func read(in social.Search) (what, error) {
 	w := what{Query: in.Query, Type: in.Type, Newest: in.Order == social.NewestFirst, Tag: in.Tag}
 	switch in.Type {
@@ -83,7 +83,7 @@ func read(in social.Search) (what, error) {
 	return w, w.plainFilters(in)
 }
 
-// plainFilters rejects filters for posts in other searches.
+// rejectPostFilters rejects post filters in searches of other types.
 func (w what) plainFilters(in social.Search) error {
 	if w.Type == social.SearchPosts {
 		return nil
@@ -107,9 +107,8 @@ func (w what) plainFilters(in social.Search) error {
 
 func notLower(r rune) bool { return r < 'a' || r > 'z' }
 
-// place is the end of a page: the last hit examined, and the statistics for the ranking.
-// So all pages of a search rank alike, whichever nodes answer and whatever is written in
-// between.
+// pageCursor is the end of a page: the last hit examined, and the ranking statistics. So all pages
+// of a search rank consistently, whichever nodes answer and whatever is written in between.
 type place struct {
 	_     struct{} `cbor:",toarray"`
 	Score float64
@@ -125,11 +124,11 @@ func (p place) String() string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// maxCursor bounds a cursor, in characters.
+// maxCursor is the maximum length of a cursor in characters.
 const maxCursor = 1024
 
-// parsePlace decodes the cursor of a search with so many leafs. It returns nil for an
-// empty one.
+// parseCursor decodes the cursor of a search with the given number of leafs. It returns nil for an
+// empty cursor.
 func parsePlace(cursor string, kind social.SearchType, leafs int) (*place, error) {
 	if cursor == "" {
 		return nil, nil

@@ -15,13 +15,12 @@ import (
 	"grapevine/store"
 )
 
-// maxLooked bounds the hits examined for one page.
+// maxExamined is the maximum number of hits examined for one page.
 const maxLooked = 2000
 
-// find fills a page with the items that load returns for hits. load returns nil for an
-// item that must not be shown. The page's cursor names its last item. Only where a page
-// ends early, since maxLooked hits in a row are not to be shown, it names the last of
-// these.
+// find fills a page with the items that load returns for hits. load returns nil for an item that
+// must not be shown. The page's cursor refers to its last item. If the page ends early, because
+// maxExamined hits in a row cannot be shown, it refers to the last of those hits.
 func find[T any](ctx context.Context, s *Service, w what, its audience, cut social.PageRequest, parsed func(*text.Query), load func(context.Context, []string) ([]*T, error)) (social.Page[T], store.Coverage, error) {
 	defer s.metrics.time(w.Type)()
 	page := social.Page[T]{Items: []T{}}
@@ -33,7 +32,7 @@ func find[T any](ctx context.Context, s *Service, w what, its audience, cut soci
 		return page, s.everything(), nil
 	}
 	scan.audience = its
-	var last text.Hit // shown
+	var last text.Hit // the last hit shown
 	for looked := 0; looked < maxLooked; {
 		hits, err := scan.next(ctx, limit+1)
 		if err != nil {
@@ -82,8 +81,8 @@ type scan struct {
 	coverage store.Coverage
 }
 
-// begin validates the query and the cursor of a search. On the first page, it gathers the
-// statistics for the ranking. It returns nil if the query has nothing to look for.
+// begin validates the query and the cursor of a search. On the first page, it gathers the ranking
+// statistics. It returns nil if the query has no search terms.
 func (s *Service) begin(ctx context.Context, w what, cut social.PageRequest, parsed func(*text.Query)) (*scan, int, error) {
 	limit, cursor, err := verify(cut)
 	if err != nil {
@@ -110,8 +109,8 @@ func (s *Service) begin(ctx context.Context, w what, cut social.PageRequest, par
 	return sc, limit, err
 }
 
-// statistics returns the sums that the ranking needs. If one node has all partitions, they are
-// not cached: all such nodes then rank exactly alike.
+// statistics returns the totals that ranking needs. If one node has all partitions, they are not
+// cached, so that all such nodes rank identically.
 func (s *Service) statistics(ctx context.Context, w what, keys []string) (text.Statistics, error) {
 	if stats, known := s.common.get(keys); known {
 		return stats, nil
@@ -127,8 +126,8 @@ func (s *Service) statistics(ctx context.Context, w what, keys []string) (text.S
 	return stats, err
 }
 
-// verify returns a cut's validated limit and its cursor, whose format differs from that
-// of other lists.
+// verify validates a cut and returns its limit and cursor. The cursor's format differs from that of
+// other lists.
 func verify(cut social.PageRequest) (int, string, error) {
 	plain, err := schema.Verify(social.PageRequest{Limit: cut.Limit})
 	return plain.Limit, cut.Cursor, err
@@ -155,8 +154,8 @@ func (sc *scan) next(ctx context.Context, limit int) ([]text.Hit, error) {
 	return all[:min(len(all), limit)], nil
 }
 
-// gather asks each partition once, on a node that answers for it, and reports how many
-// were answered. It fails only if none was.
+// gather queries each partition once, on a node that serves it, and reports how many answered. It
+// fails only if none did.
 func (s *Service) gather(ctx context.Context, r request, take func(answer)) (store.Coverage, error) {
 	ask := func(ctx context.Context, node string, partitions []store.Partition) (answer, []store.Partition, error) {
 		a, err := s.askOne(ctx, node, r, partitions)

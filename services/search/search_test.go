@@ -34,7 +34,7 @@ type world struct {
 	names          map[string]string
 	asked          int // requests to nodes
 	blocked, muted map[string]bool
-	cut            error // when blocks are read
+	cut            error // returned when blocks are read
 
 	mu sync.Mutex
 }
@@ -54,7 +54,7 @@ type machine struct {
 	lags  bool
 	owned func(store.Partition) bool
 
-	takes, worked time.Duration // for a batch of documents, and for all so far
+	takes, worked time.Duration // time per batch of documents, and in total
 }
 
 // simulate runs a test on n nodes in virtual time.
@@ -304,7 +304,7 @@ func (w *world) post(who social.Identity, text string, v social.Visibility) stri
 	return id
 }
 
-// settle waits until everything is indexed.
+// waitIndexed waits until everything is indexed.
 func (w *world) settle() {
 	time.Sleep(3 * time.Second)
 	synctest.Wait()
@@ -779,7 +779,7 @@ func TestWhatNothingCanHaveIsFoundNowhere(t *testing.T) {
 	})
 }
 
-// No request of another node makes a node panic or return more than was asked for.
+// No request from another node makes a node panic or return more than was requested.
 func FuzzAnswer(f *testing.F) {
 	x := search.NewIndexer(search.IndexerConfig{
 		Engine: new(text.Memory), Log: servicetest.New(nil), Rows: servicetest.New(nil),

@@ -20,10 +20,10 @@ const (
 	stepFind  = 2 // hits or tags
 )
 
-// maxHits bounds the hits and the tags of one answer.
+// maxHits is the maximum number of hits or tags in one answer.
 const maxHits = 500
 
-// request asks a node to answer for some partitions.
+// request asks a node to search some partitions.
 type request struct {
 	Step       int               `cbor:"1,keyasint"`
 	What       what              `cbor:"2,keyasint"`
@@ -111,9 +111,8 @@ func (x *Indexer) look(ctx context.Context, snap text.Snapshot, r request, wante
 	return err
 }
 
-// lookForTags returns the tags with the most posts. A tag may be missing here although
-// other nodes count many posts of it, but with maxHits tags from each node the first
-// pages are still right.
+// findTags returns the tags with the most posts. A tag may be missing here although other nodes
+// count many posts for it, but with maxHits tags from each node the first pages are still correct.
 func (x *Indexer) lookForTags(snap text.Snapshot, r request, wanted map[store.Partition]bool, a *answer) error {
 	prefix, err := text.ParseTag(r.What.Query)
 	if err != nil || prefix == "" {

@@ -31,8 +31,8 @@ type Users interface {
 	GetMany(ctx context.Context, ids []string) ([]social.User, error)
 }
 
-// Relations looks up what a reader may find. An empty reader sees all users and follows
-// none.
+// Relations looks up the relations that affect a reader's results. An empty reader sees all users
+// and follows none.
 type Relations interface {
 	// Blocked returns the users hidden from the reader by a block in either direction.
 	Blocked(ctx context.Context, reader string, users []string) (map[string]bool, error)
@@ -80,9 +80,9 @@ type Finding struct {
 	Highlight string
 }
 
-// Posts finds posts that the viewer may see. Posts of muted authors are omitted, unless in
-// names the author. The index is asked for what the viewer may see only. Since it can be
-// stale, each post is also read and checked as for a timeline.
+// Posts finds posts that the viewer may see. Posts of muted authors are omitted, unless the search
+// specifies that author. The index is queried only for posts that the viewer may see. Since it can
+// be stale, each post is also read and checked as for a timeline.
 func (s *Service) Posts(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[Finding], store.Coverage, error) {
 	in.Type = social.SearchPosts
 	author := in.Author
@@ -131,8 +131,8 @@ func (s *Service) author(ctx context.Context, ref string) (string, error) {
 	return id, err
 }
 
-// Users finds users by the beginnings of their names. It omits users with a block between
-// them and the viewer, unless the viewer's blocks cannot be read.
+// Users finds users by name prefix. It omits users with a block between them and the viewer, unless
+// the viewer's blocks cannot be read.
 func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.Search, cut social.PageRequest) (social.Page[social.User], store.Coverage, error) {
 	in.Type = social.SearchUsers
 	w, err := read(in)
@@ -160,7 +160,7 @@ func (s *Service) Users(ctx context.Context, viewer social.Identity, in social.S
 	})
 }
 
-// Tags finds hashtags by their beginning, most posts first.
+// Tags finds hashtags by prefix, most posts first.
 func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageRequest) (social.Page[social.TagFinding], store.Coverage, error) {
 	defer s.metrics.time(social.SearchTags)()
 	in.Type = social.SearchTags
@@ -176,7 +176,7 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageReq
 			return page, store.Coverage{}, err
 		}
 	}
-	if w.Query == "" { // no tag begins like this
+	if w.Query == "" { // no tag can have this prefix
 		return page, s.everything(), nil
 	}
 	posts := map[string]int{}
@@ -208,7 +208,8 @@ func (s *Service) Tags(ctx context.Context, in social.Search, cut social.PageReq
 	return page, coverage, nil
 }
 
-// everything is the coverage of a search that need not ask to know that there is nothing.
+// fullCoverage returns the coverage of a search that is known to be empty without querying any
+// node.
 func (s *Service) everything() store.Coverage {
 	n := s.cfg.Nodes.Partitions()
 	return store.Coverage{Asked: n, Answered: n}

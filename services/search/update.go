@@ -15,7 +15,7 @@ import (
 	"grapevine/store"
 )
 
-// take indexes the next changes of the log.
+// handleChanges indexes the next changes of the log.
 func (x *Indexer) take(ctx context.Context, changes []store.Change) error {
 	now := make([]store.Key, 0, len(changes))
 	for _, c := range changes {
@@ -32,7 +32,7 @@ func (x *Indexer) take(ctx context.Context, changes []store.Change) error {
 			}
 		}
 	}
-	slices.SortFunc(now, func(a, b store.Key) int { return cmp.Compare(a.Sort, b.Sort) }) // an index takes the newest id fastest
+	slices.SortFunc(now, func(a, b store.Key) int { return cmp.Compare(a.Sort, b.Sort) }) // the index is fastest with ascending ids
 	if err := x.index(ctx, slices.Compact(now)); err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (x *Indexer) hold(c store.Change, k store.Key) {
 	}
 }
 
-// index updates the index to the current rows.
+// index updates the index from the current rows.
 func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 	for chunk := range slices.Chunk(keys, applyChunk) {
 		rows, err := x.cfg.Rows.GetMany(ctx, chunk)
@@ -76,8 +76,8 @@ func (x *Indexer) index(ctx context.Context, keys []store.Key) error {
 	return nil
 }
 
-// apply updates the index to rows of accounts and posts, and stores notes with them. It has no direct
-// posts, no reposts, and nothing of accounts that are not to be found.
+// apply updates the index from rows of accounts and posts, and stores notes with them. Direct
+// posts, reposts and the data of accounts that must not be found are not indexed.
 func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[string][]byte) error {
 	x.analyzer.Reset()
 	b, posts := text.Batch{Notes: notes, Put: x.documentRoom[:0]}, x.postRoom[:0]
@@ -114,10 +114,10 @@ func (x *Indexer) apply(ctx context.Context, entries []store.Entry, notes map[st
 	return x.cfg.Engine.Apply(b)
 }
 
-// found reports whether a search for accounts finds one.
+// searchable reports whether an account may appear in search results.
 func found(u social.User) bool { return u.Standing == "" && !u.Unsearchable }
 
-// addPost adds a post to a batch, for those who may find it.
+// addPost adds a post to a batch, indexed for the users who may find it.
 func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
 	standing := schema.StandingOf(author)
 	if standing.Hidden() || schema.IsSet(author, schema.FieldUnsearchable) {
@@ -125,7 +125,7 @@ func (x *Indexer) addPost(b *text.Batch, p *social.Post, author crdt.Row) {
 		return
 	}
 	for i, tag := range p.Tags {
-		p.Tags[i] = cmp.Or(social.FoldTag(tag), tag) // an earlier build folded less
+		p.Tags[i] = cmp.Or(social.FoldTag(tag), tag) // an earlier build folded fewer characters
 	}
 	b.Put = append(b.Put, x.analyzer.Post(text.Post{
 		ID: p.ID, Author: p.Author, Text: p.Text, More: p.OtherTexts(), Tags: p.Tags,
@@ -138,8 +138,8 @@ func (x *Indexer) partitionOf(id string) uint16 {
 	return uint16(x.cfg.PartitionOf(store.Slot(slot)))
 }
 
-// tend adjusts the set of indexed partitions to those that this node serves, and notes how
-// far the index is.
+// maintain makes the set of indexed partitions match those that this node serves, and records the
+// index's position.
 func (x *Indexer) tend(ctx context.Context) error {
 	for i := range x.cfg.Partitions() {
 		p := store.Partition(i)

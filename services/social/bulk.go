@@ -2,12 +2,12 @@ package social
 
 import "time"
 
-// The lines of a bulk file: one JSON object each, of these types. Ids are those that the
-// source of the data gives, any text of up to MaxSourceID bytes. Where an account or a post
-// is named, its line must come first, or it is here already. A file may also have ids as
-// numbers, and times as databases write them.
+// A bulk file has one JSON object per line, of these types. Ids are those of the data's source: any
+// text of up to MaxSourceID bytes. An account or post that is referenced must either be on an
+// earlier line or already exist. A file may also have ids as numbers, and times in database
+// formats.
 
-// BulkUser makes an account.
+// BulkUser creates an account.
 type BulkUser struct {
 	Type         string          `json:"type" enum:"user"`
 	ID           string          `json:"id" minLength:"1" maxLength:"512" doc:"The account's ID in the source system."`
@@ -30,7 +30,7 @@ type BulkFollow struct {
 	CreatedAt *time.Time `json:"created_at,omitempty" doc:"Without it, insights do not count the account as active for this follow."`
 }
 
-// BulkPost makes a post.
+// BulkPost creates a post.
 type BulkPost struct {
 	Type       string     `json:"type" enum:"post"`
 	ID         string     `json:"id" minLength:"1" maxLength:"512" doc:"The post's ID in the source system."`
@@ -49,11 +49,11 @@ type BulkLike struct {
 	CreatedAt *time.Time `json:"created_at,omitempty" doc:"Without it, insights do not count the account as active for this like."`
 }
 
-// MaxSourceID bounds the bytes of an id in a bulk file.
+// MaxSourceID is the maximum length of an id in a bulk file, in bytes.
 const MaxSourceID = 512
 
-// BulkLine is what a reply says of one line: why it was refused or, for those who ask for
-// ids, what became of it.
+// BulkLine is the result for one line: why it was rejected or, if ids were requested, the resulting
+// id.
 type BulkLine struct {
 	Line   int    `json:"line" doc:"The line number, starting at 1."`
 	ID     string `json:"id,omitempty" doc:"With ids=true: the new ID of the line's account or post."`
@@ -61,7 +61,7 @@ type BulkLine struct {
 	Detail string `json:"detail,omitempty" doc:"Why the line was rejected, and how to fix it."`
 }
 
-// BulkDone is the last line of the reply to a bulk file.
+// BulkDone is the last line of the response to a bulk file.
 type BulkDone struct {
 	Lines     int    `json:"lines" doc:"Lines read, excluding empty ones."`
 	Users     int    `json:"users" doc:"Accounts created."`

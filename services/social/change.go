@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Change is a line of the change feed: what somebody did, as the state to which it led.
+// Change is a line of the change feed: an action, expressed as the resulting state.
 type Change struct {
 	Cursor string          `json:"cursor" doc:"Send it as after, to any node, to resume after this line. Some lines can be repeated, but none are skipped."`
 	Op     ChangeOp        `json:"op" enum:"put,delete,reset,mark" doc:"put: the object was created or changed. delete: it was deleted. reset: discard your copy of a Span; its current contents follow. mark: no change, only a newer cursor."`
@@ -14,7 +14,7 @@ type Change struct {
 	Object json.RawMessage `json:"object,omitempty" doc:"The object as it is now, the Span of a reset, or the Mark of a mark."`
 }
 
-// ChangeOp is what a line of the change feed tells.
+// ChangeOp is the operation of a line of the change feed.
 type ChangeOp string
 
 // The operations of a Change.
@@ -29,7 +29,7 @@ const (
 const (
 	TypeUser       = "user"        // a User
 	TypeFollow     = "follow"      // a Tie
-	TypeFriend     = "friend"      // a Tie, one for each of the two
+	TypeFriend     = "friend"      // a Tie, one for each of the two accounts
 	TypeBlock      = "block"       // a Tie
 	TypeMute       = "mute"        // a Tie
 	TypePost       = "post"        // a Post, without counts
@@ -39,20 +39,19 @@ const (
 	TypeListMember = "list_member" // a Listing
 )
 
-// Span is the part of all objects whose ids have, as their characters 11 to 14, a text from
-// From to To. These characters are the same in the ids of an account and of everything that
-// it made.
+// Span is the subset of objects whose ids have characters 11 to 14 in the range From to To. These
+// characters are the same in the ids of an account and of everything that it created.
 type Span struct {
 	From string `json:"from"`
 	To   string `json:"to"`
 }
 
-// Mark says how far the reader of a change feed is.
+// Mark reports the progress of a change feed reader.
 type Mark struct {
 	Behind int `json:"behind" doc:"How many changes and snapshot parts remain; 0 when the consumer has caught up."`
 }
 
-// Tie is what one account is to another. Its id is USER/OTHER.
+// Tie is a relation from one account to another. Its id is USER/OTHER.
 type Tie struct {
 	User      string    `json:"user" doc:"The account that did it."`
 	Other     string    `json:"other"`
@@ -67,13 +66,13 @@ type Reaction struct {
 	CreatedAt time.Time `json:"created_at"`
 }
 
-// OwnedList is a list of accounts, with whose it is.
+// OwnedList is a list of accounts, with its owner.
 type OwnedList struct {
 	List
 	User string `json:"user" doc:"The account that owns the list."`
 }
 
-// Listing is the place of an account in a list. Its id is LIST/MEMBER.
+// Listing is an account's membership in a list. Its id is LIST/MEMBER.
 type Listing struct {
 	List      string    `json:"list"`
 	Member    string    `json:"member"`

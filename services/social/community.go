@@ -13,7 +13,8 @@ type Community struct {
 	UpdatedAt   time.Time `json:"updated_at,omitzero" required:"false" doc:"When an admin last changed any of this."`
 }
 
-// CommunityPatch changes the members of the Community that are not nil. An empty value clears one.
+// CommunityPatch changes the fields of the Community that are not nil. An empty value clears a
+// field.
 type CommunityPatch struct {
 	Name        *string   `json:"name,omitempty" maxLength:"64"`
 	Description *string   `json:"description,omitempty" maxLength:"5000"`
@@ -25,5 +26,5 @@ type CommunityPatch struct {
 // DefaultCommunityName is the name of a community whose admin has not set one.
 const DefaultCommunityName = "Grapevine"
 
-// MaxRule bounds the characters of a community's rule.
+// MaxRule is the maximum length of a community's rule, in characters.
 const MaxRule = 500

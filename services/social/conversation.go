@@ -1,7 +1,6 @@
 package social
 
-// Conversation is what some accounts write to one another in direct posts. P is the type
-// of a post.
+// Conversation is the exchange of direct posts among a set of accounts. P is the type of a post.
 type Conversation[P any] struct {
 	ID       string `json:"id"`
 	People   []User `json:"people" nullable:"false" doc:"The other participants, or only you in a conversation with yourself."`
@@ -9,6 +8,5 @@ type Conversation[P any] struct {
 	Unread   bool   `json:"unread" doc:"Whether the last post is by someone else and newer than your read marker."`
 }
 
-// MaxDirect is how many of an account's newest direct posts are looked through for its
-// conversations.
+// MaxDirect is how many of an account's newest direct posts are scanned to list its conversations.
 const MaxDirect = 10_000

@@ -9,13 +9,13 @@ import (
 type Kind uint8
 
 const (
-	Internal        Kind = iota // a defect or a fault of ours; its text stays in the log
-	Invalid                     // the input breaks a rule; Field names where
+	Internal        Kind = iota // a bug or server fault; its text is only logged
+	Invalid                     // the input is invalid; Field says where
 	Unauthenticated             // no valid token
 	Forbidden                   // the resource belongs to another account
 	NotFound
-	Conflict    // taken, or contradicts the present state
-	TooLarge    // exceeds a bound on size
+	Conflict    // already taken, or conflicts with the current state
+	TooLarge    // exceeds a size limit
 	Overloaded  // try again later
 	Unavailable // the owners of the data cannot be reached, or not in time
 	NoSpace     // the node refuses writes because its disk is full
@@ -26,7 +26,7 @@ const (
 type Error struct {
 	Kind   Kind
 	Field  string // the JSON field or parameter at fault, if any
-	Detail string // for people: what is wrong and what would be right
+	Detail string // human-readable: what is wrong and how to fix it
 	Err    error  // the cause, if any
 }
 

@@ -14,8 +14,7 @@ type WebhookEvent struct {
 	Data json.RawMessage `json:"data"`
 }
 
-// The data of those events of streams and webhooks that are no post, notification or
-// message.
+// The data of stream and webhook events other than posts, notifications and messages.
 
 // StreamOpened is the data of open, the first event of a stream.
 type StreamOpened struct {

@@ -13,9 +13,8 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// Ids are 26-character ULIDs: they sort by time, and the random part begins with
-// the 16-bit slot of the ring that the thing lives on, so that any node routes
-// any id without a look-up.
+// Ids are 26-character ULIDs. They sort by time, and the random part begins with the object's
+// 16-bit slot, so that any node can route any id without a lookup.
 
 // NewID returns an id in a slot, with 64 random bits. A post has the slot of its author, a user
 // a random one.
@@ -25,8 +24,9 @@ func NewID(slot uint16, at time.Time) string {
 	return id.String()
 }
 
-// OrderedID is NewID for what is listed in the order in which it was made. A client writes
-// several times in the millisecond of a ULID, so the first 10 of those bits are the microsecond.
+// OrderedID is like NewID, for objects that are listed in creation order. A client can write
+// several times within a ULID's millisecond, so the first 10 of the random bits hold the
+// microsecond.
 func OrderedID(slot uint16, at time.Time) string {
 	id := idAt(slot, at)
 	rand.Read(id[9:])
@@ -35,7 +35,7 @@ func OrderedID(slot uint16, at time.Time) string {
 	return id.String()
 }
 
-// DerivedID returns the id in a slot that is determined by a time and some texts.
+// DerivedID returns a deterministic id in a slot, computed from a time and some strings.
 func DerivedID(slot uint16, at time.Time, of ...string) string {
 	id := idAt(slot, at)
 	sum := sha256.Sum256([]byte(strings.Join(of, "\x00")))
@@ -62,7 +62,7 @@ func RandomSlot() uint16 {
 // SlotOf returns the slot of an id, and false for anything else. Ids are upper case.
 func SlotOf(id string) (slot uint16, ok bool) {
 	for i := range len(id) {
-		if id[i] >= 'a' { // ParseStrict reads lower case too
+		if id[i] >= 'a' { // ParseStrict accepts lower case too
 			return 0, false
 		}
 	}

@@ -1,7 +1,7 @@
 package social
 
-// Insights says how a community does, in figures of all accounts. It counts what is there now:
-// what was deleted counts no more. Days begin at midnight UTC, and weeks on Monday.
+// Insights holds activity statistics for a community, over all accounts. It counts only existing
+// data, not deleted data. Days begin at midnight UTC, and weeks on Monday.
 type Insights struct {
 	By        string        `json:"by" enum:"day,week,month"`
 	Periods   []Period      `json:"periods" nullable:"false" doc:"The latest 30 days, 12 weeks or 12 months, oldest first. The last period is still in progress."`
@@ -10,7 +10,7 @@ type Insights struct {
 	Languages []LanguageUse `json:"languages" nullable:"false" doc:"The detected languages of public posts in these periods."`
 }
 
-// Period is what happened in a day, week or month.
+// Period is the activity in a day, week or month.
 type Period struct {
 	Start   string `json:"start" format:"date" doc:"Its first day."`
 	SignUps int    `json:"sign_ups"`

@@ -10,10 +10,10 @@ type JobState string
 
 // The states of a job.
 const (
-	JobWaiting JobState = "waiting" // is to be done, now or later
-	JobLeased  JobState = "leased"  // a worker has it
+	JobWaiting JobState = "waiting" // due now or later
+	JobLeased  JobState = "leased"  // leased by a worker
 	JobDone    JobState = "done"
-	JobDead    JobState = "dead" // was given up after its last attempt
+	JobDead    JobState = "dead" // failed its last attempt
 )
 
 // Job is work that an account has put into one of its queues.
@@ -36,7 +36,7 @@ type Job struct {
 	FinishedAt  *time.Time `json:"finished_at,omitempty"`
 }
 
-// JobError is an attempt at a job that failed.
+// JobError is a failed attempt at a job.
 type JobError struct {
 	Attempt int       `json:"attempt"`
 	At      time.Time `json:"at"`
@@ -80,7 +80,7 @@ type WorkerToken struct {
 	Token       string    `json:"token,omitempty" doc:"Send it as Authorization: Bearer TOKEN. It is shown only when the token is created."`
 }
 
-// WorkerTokenPrefix begins every worker token, and no other token.
+// WorkerTokenPrefix is the prefix of every worker token, and of no other token.
 const WorkerTokenPrefix = "worker."
 
 // JobSchedule puts a job into a queue at certain times.
@@ -105,9 +105,9 @@ type NewJob struct {
 	Once        string          `json:"-"`
 }
 
-// The queues of an account whose jobs the cluster does itself.
+// An account's built-in queues, whose jobs the cluster runs itself.
 const (
-	BuiltinQueuePrefix = "grapevine." // begins their names
+	BuiltinQueuePrefix = "grapevine." // the prefix of their names
 	PostsQueue         = BuiltinQueuePrefix + "posts"
 	HeldQueue          = BuiltinQueuePrefix + "held" // posts that wait for a moderator
 	ExportsQueue       = BuiltinQueuePrefix + "exports"
@@ -116,7 +116,7 @@ const (
 	MailQueue          = BuiltinQueuePrefix + "mail" // belongs to Operators, so no account sees it
 )
 
-// Bounds of jobs. Concurrent requests can exceed those on numbers.
+// Limits of jobs. Concurrent requests can exceed the limits on counts.
 const (
 	MaxQueues          = 100 // of an account
 	MaxQueueName       = 64
@@ -126,19 +126,19 @@ const (
 	MaxJobPayload      = 60_000    // bytes
 	MaxJobResult       = 16_000    // bytes
 	MaxJobError        = 1000      // bytes kept
-	MaxJobErrors       = 20        // failed attempts kept of a job
-	MaxJobsAdded       = 100       // with one request
+	MaxJobErrors       = 20        // failed attempts kept per job
+	MaxJobsAdded       = 100       // per request
 	MaxWorkerTokens    = 100       // of a queue
 	MaxJobKey          = 128       // bytes
-	MaxJobPriority     = 100       // and as much below 0
+	MaxJobPriority     = 100       // the minimum is the negative of this
 	MaxJobAttempts     = 100
 	DefaultJobAttempts = 10
-	MaxJobsLeased      = 100 // with one request
+	MaxJobsLeased      = 100 // per request
 	MaxLeaseSeconds    = 12 * 60 * 60
 	MaxLeaseWait       = 60      // seconds
-	MaxFinishedJobs    = 10_000  // done ones kept of a queue
-	MaxDeadJobs        = 100_000 // kept of a queue
-	MaxCountedJobs     = 100_000 // waiting ones of a queue, for the list of queues
+	MaxFinishedJobs    = 10_000  // done jobs kept per queue
+	MaxDeadJobs        = 100_000 // kept per queue
+	MaxCountedJobs     = 100_000 // waiting jobs counted per queue, in the list of queues
 
 	MaxJobDelay = 366 * 24 * time.Hour
 	// DoneJobRetention and DeadJobRetention are how long jobs are kept after their end.

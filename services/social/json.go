@@ -8,10 +8,10 @@ import (
 	jsonv1 "github.com/go-json-experiment/json/v1"
 )
 
-// timeLayout is UTC with three decimals, always: strict parsers take one form only.
+// timeLayout is UTC, always with three decimals, because strict parsers accept only one form.
 const timeLayout = "2006-01-02T15:04:05.000Z"
 
-// encoding is that of encoding/json, except for times, and for lists, which are never null.
+// encoding matches encoding/json, except for times, and for lists, which are never null.
 var encoding = json.JoinOptions(
 	jsonv1.DefaultOptionsV1(),
 	json.FormatNilSliceAsNull(false),
@@ -20,5 +20,5 @@ var encoding = json.JoinOptions(
 	})),
 )
 
-// JSON encodes what leaves a node: replies, events, requests of webhooks, and exports.
+// JSON encodes a node's output: responses, events, webhook requests and exports.
 func JSON(v any) ([]byte, error) { return json.Marshal(v, encoding) }

@@ -2,8 +2,7 @@ package social
 
 import "time"
 
-// List is a list of accounts that a user keeps, with a timeline of their posts. It is
-// visible to nobody else.
+// List is a user's list of accounts, with a timeline of their posts. Only that user can see it.
 type List struct {
 	ID        string    `json:"id"`
 	Title     string    `json:"title"`
@@ -17,7 +16,7 @@ type NewList struct {
 	Key   string `json:"-"`
 }
 
-// Bounds of lists. Concurrent requests can exceed those on numbers.
+// Limits of lists. Concurrent requests can exceed the limits on counts.
 const (
 	MaxListTitle   = 100 // characters
 	MaxLists       = 100 // of an account

@@ -2,8 +2,7 @@ package social
 
 import "strings"
 
-// Media is a picture, a video or a sound that was uploaded. Its URLs are paths on every
-// node.
+// Media is an uploaded image, video or audio file. Its URLs are paths that every node serves.
 type Media struct {
 	ID          string  `json:"id"`
 	Type        string  `json:"type" doc:"The media type of the stored file, such as image/jpeg. It can differ from that of the upload."`
@@ -17,12 +16,12 @@ type Media struct {
 	Description string  `json:"description" doc:"Alt text."`
 }
 
-// IsPicture reports whether m is a picture.
+// IsPicture reports whether m is an image.
 func (m Media) IsPicture() bool { return strings.HasPrefix(m.Type, "image/") }
 
-// Bounds of media. MaxDescription is in characters.
+// Limits of media. MaxDescription is in characters.
 const (
-	MaxPictures    = 4 // in a post, or one video or sound
+	MaxPictures    = 4 // per post; or one video or audio file
 	MaxDescription = 1500
 )
 
@@ -37,7 +36,7 @@ func MediaURL(id string, preview bool) string {
 	return mediaPath + id + "/original"
 }
 
-// MediaOf returns the id of the media that MediaURL gave a path, and "" for another URL.
+// MediaOf returns the media id in a path from MediaURL, and "" for any other URL.
 func MediaOf(url string) string {
 	rest, ok := strings.CutPrefix(url, mediaPath)
 	id, _, _ := strings.Cut(rest, "/")

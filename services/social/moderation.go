@@ -2,17 +2,17 @@ package social
 
 import "time"
 
-// Role says what an account may do to others.
+// Role determines what an account may do to other accounts.
 type Role string
 
-// The roles. Each may do all that those before it may.
+// The roles. Each includes the permissions of those before it.
 const (
 	RoleMember    Role = "member"
-	RoleModerator Role = "moderator" // acts on members and their posts, invites, and sets filters
-	RoleAdmin     Role = "admin"     // also acts on moderators, gives roles, and decides who may sign up
+	RoleModerator Role = "moderator" // moderates members and their posts, invites, and sets filters
+	RoleAdmin     Role = "admin"     // also moderates moderators, assigns roles, and decides who may sign up
 )
 
-// Rank orders the roles. That of a member is 0.
+// Rank orders the roles. A member has rank 0.
 func (r Role) Rank() int {
 	switch r {
 	case RoleAdmin:
@@ -23,17 +23,18 @@ func (r Role) Rank() int {
 	return 0
 }
 
-// Standing says how far moderators keep an account from others. It is empty if they do not.
+// Standing is the restriction that moderators have placed on an account. It is empty if there is
+// none.
 type Standing string
 
 // The standings.
 const (
-	Silenced  Standing = "silenced"  // only its followers see what it does
+	Silenced  Standing = "silenced"  // only its followers see its activity
 	Suspended Standing = "suspended" // it cannot log in, and nobody sees it
 	Pending   Standing = "pending"   // likewise, until its sign-up is approved
 )
 
-// Hidden reports whether the account is, to all but moderators, as if it did not exist.
+// Hidden reports whether the account appears not to exist to everyone except moderators.
 func (s Standing) Hidden() bool { return s == Suspended || s == Pending }
 
 // NewReport is the input for reporting a post or an account.
@@ -64,7 +65,7 @@ const (
 	ReportResolved = "resolved"
 )
 
-// Report is something that moderators are to decide. It goes with the account that it is about.
+// Report is a case for moderators to decide. It is deleted with the account that it is about.
 type Report struct {
 	ID        string    `json:"id"`
 	Kind      string    `json:"kind" enum:"report,held,sign_up,appeal" doc:"report: a user's report. held: a post awaiting approval. sign_up: an account awaiting approval. appeal: an appeal against an action."`
@@ -83,10 +84,10 @@ type Report struct {
 	Outcome   *Action   `json:"outcome,omitempty" doc:"The action that resolved it."`
 }
 
-// Act is what a moderator does.
+// Act is a kind of moderator action.
 type Act string
 
-// The acts of a NewAction.
+// The actions that a NewAction can request.
 const (
 	ActWarn          Act = "warn"
 	ActRemove        Act = "remove"
@@ -99,7 +100,7 @@ const (
 	ActDismiss       Act = "dismiss"
 )
 
-// Further acts that the log has.
+// Other actions that appear in the audit log.
 const (
 	ActRole         Act = "role"
 	ActReset        Act = "reset"
@@ -111,7 +112,7 @@ const (
 	ActEndInvite    Act = "end_invite"
 )
 
-// NewAction is the input for acting as a moderator. Key, when not empty, is the Idempotency-Key.
+// NewAction is the input for a moderator action. Key, when not empty, is the Idempotency-Key.
 type NewAction struct {
 	Action Act    `json:"action" enum:"warn,remove,mark_sensitive,silence,suspend,restore,delete,approve,dismiss" doc:"warn: send a warning. remove, mark_sensitive: act on a post. silence, suspend: act on an account, or on a post's author. restore: undo a silence or suspension or, with post, its sensitive mark. delete: delete an account or, with post, only that post. approve: accept a sign-up, or a held post's report. dismiss: close a report without action."`
 	User   string `json:"user,omitempty" maxLength:"64" doc:"An ID or @name."`
@@ -121,7 +122,7 @@ type NewAction struct {
 	Key    string `json:"-"`
 }
 
-// Action is an entry of the audit log. It stays for good.
+// Action is an entry of the audit log. It is kept permanently.
 type Action struct {
 	ID            string    `json:"id"`
 	Action        Act       `json:"action" doc:"As in a new action; or role, reset, settings, community, add_filter, remove_filter, invite, end_invite."`
@@ -146,7 +147,7 @@ const (
 	SignUpClosed   SignUpMode = "closed"
 )
 
-// Settings are the rules of a community for those who are new to it.
+// Settings are a community's rules for sign-ups and new accounts.
 type Settings struct {
 	SignUp        SignUpMode `json:"sign_up" enum:"open,invite,approval,closed" doc:"Who can sign up: anyone, people with an invitation, people who are approved or invited, or nobody."`
 	NewcomerDays  int        `json:"newcomer_days" doc:"An account is new until its first post is this many days old. 0 turns the restrictions off."`
@@ -160,22 +161,22 @@ type SettingsPatch struct {
 	NewcomerPosts *int        `json:"newcomer_posts,omitempty" minimum:"1" maximum:"1000"`
 }
 
-// NewFilter is the input for keeping words out of a community.
+// NewFilter is the input for creating a Filter.
 type NewFilter struct {
 	Phrase string `json:"phrase" minLength:"1" maxLength:"100" doc:"Words, a #hashtag, or a domain or URL such as spam.example, including everything under it. Case and accents are ignored."`
 	Action string `json:"action" enum:"block,hold" doc:"block: reject the text. hold: hold new posts for review, and reject edits, direct posts, messages and profiles."`
 }
 
-// FilterHold is the Action of a filter that has posts reviewed.
+// FilterHold is the Action of a filter that holds posts for review.
 const FilterHold = "hold"
 
-// Filter keeps words out of a community.
+// Filter restricts a word or phrase throughout a community.
 type Filter struct {
 	ID string `json:"id"`
 	NewFilter
 }
 
-// ErrReview refuses a new post that may be published if a moderator approves.
+// ErrReview is returned for a new post that can be published only if a moderator approves it.
 var ErrReview = InvalidField("text", "must be approved by a moderator")
 
 // NewInvite is the input for inviting people. Key, when not empty, is the Idempotency-Key.
@@ -194,7 +195,7 @@ type Invite struct {
 	ExpiresAt time.Time `json:"expires_at"`
 }
 
-// Bounds of moderation.
+// Limits of moderation.
 const (
 	MaxFilters    = 1000
 	MaxMutedWords = 100

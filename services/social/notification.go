@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Notification tells a user what others did. P is the type of its post. A notification of
-// several acts has the id and the time of the newest.
+// Notification reports other users' actions to a user. P is the type of its post. A notification of
+// several actions has the id and time of the newest.
 type Notification[P any] struct {
 	ID        string           `json:"id"`
 	Kind      NotificationKind `json:"kind" doc:"poll: a poll that you made or voted in has ended. edit: a post that you reposted was edited. A direct message is a mention or reply whose post is direct."`
@@ -88,9 +88,10 @@ type Channel struct {
 	Owner string `json:"owner" doc:"The ID of the account that manages the members."`
 }
 
-// privateChannels begins the names of private channels. A name also has the ids of its owner and of
-// the channel: so nobody can take over a channel that is in use, the sides of a split cannot give
-// one name to two, and a node that has not heard of a channel does not take it for open.
+// privateChannels is the prefix of private channel names. A name also contains the ids of the owner
+// and the channel. So nobody can take over a channel that is in use, the sides of a split cannot
+// give one name to two channels, and a node that has not received a channel does not treat it as
+// open.
 const privateChannels = "private."
 
 // PrivateChannel returns the name of a private channel.
@@ -113,7 +114,7 @@ type NewChannelMessage struct {
 	Key     string `json:"-"`
 }
 
-// Bounds of notifications and channels.
+// Limits of notifications and channels.
 const (
 	MaxNotifications  = 1000 // per user; older ones are removed
 	MaxActors         = 3    // shown per notification
@@ -126,8 +127,8 @@ const (
 	ChannelHistory    = 7 * 24 * time.Hour // how long messages can be read
 )
 
-// FoldChannel returns the form in which channel names are compared, in lower case, or ""
-// for an invalid name. Names are 1 to MaxChannel of a-z, 0-9, point, - and _.
+// FoldChannel returns the lower-case form in which channel names are compared, or "" for an invalid
+// name. Names have 1 to MaxChannel characters from a-z, 0-9, dot, - and _.
 func FoldChannel(name string) string {
 	name = FoldName(name)
 	if len(name) > MaxChannel || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789._-") != "" {

@@ -1,6 +1,6 @@
 package social
 
-// NotificationKind is the kind of act that a user is notified of.
+// NotificationKind is the kind of action that a user is notified of.
 type NotificationKind string
 
 // The kinds of notification.
@@ -154,18 +154,18 @@ func NotificationKindsWhere(match func(NotificationKindInfo) bool) []Notificatio
 	return kinds
 }
 
-// NotifyFrom says whose acts of one kind a user is notified of.
+// NotifyFrom specifies whose actions of one kind a user is notified of.
 type NotifyFrom string
 
 // The preferences of a kind.
 const (
 	NotifyAll       NotifyFrom = "all"
-	NotifyFollowing NotifyFrom = "following" // of those whom the user follows
+	NotifyFollowing NotifyFrom = "following" // only from accounts that the user follows
 	NotifyOff       NotifyFrom = "off"
 )
 
-// NotificationPreferences says, for each kind, whose acts a user is notified of. In a
-// change, an empty kind stays as it is.
+// NotificationPreferences specifies, for each kind, whose actions a user is notified of. In an
+// update, an empty value leaves that kind unchanged.
 type NotificationPreferences struct {
 	Mention       NotifyFrom `json:"mention,omitempty" enum:"all,following,off"`
 	Reply         NotifyFrom `json:"reply,omitempty" enum:"all,following,off"`

@@ -32,15 +32,15 @@ type Bucket struct {
 	Name      string // as it was created
 	Owner     string // the id of the account
 	CreatedAt time.Time
-	Policy    []byte // who else may do what; nil if there is none
+	Policy    []byte // permissions of others; nil if there is none
 	CORS      []byte
 	Tags      map[string]string
 	Public    bool // anyone may list it: the ACL public-read
 	NoACLs    bool // neither it nor its objects can be given that ACL
 }
 
-// Substitute returns the name by which a bucket is found if both sides of a network split gave
-// away its name, and another account's claim was earlier.
+// Substitute returns the name under which a bucket is found if both sides of a network split
+// assigned its name, and another account's claim was earlier.
 func (b Bucket) Substitute() string { return b.Name + "-" + suffix(b.Owner) }
 
 // OriginalBucketName returns the name for which a name may be the Substitute of an account's bucket.
@@ -52,26 +52,26 @@ func OriginalBucketName(name string) (original string, is func(owner string) boo
 	return name[:i], func(owner string) bool { return suffix(owner) == name[i+1:] }
 }
 
-// suffix is the random end of an id.
+// suffix returns the random end of an id.
 func suffix(id string) string { return strings.ToLower(id[max(0, len(id)-8):]) }
 
-// Object describes what lies under a key in a bucket.
+// Object describes the content stored under a key in a bucket.
 type Object struct {
 	Key      string
 	File     string // the id of its content
 	Size     int64
 	ETag     string // without quotes
 	Modified time.Time
-	Headers  map[string]string // such as Content-Type, which readers get
+	Headers  map[string]string // returned to readers, such as Content-Type
 	Metadata map[string]string
 	Tags     map[string]string
 	Checksum Checksum
-	Parts    []int64  // the sizes of the parts in which it was uploaded, if it was
-	PartSums []string // their checksums, if the object's is made of them and they are few
+	Parts    []int64  // the sizes of its parts, if it was a multipart upload
+	PartSums []string // their checksums, if the object's is computed from them and there are few
 	Public   bool     // anyone may read it: the ACL public-read
 }
 
-// Checksum is what a client computed of content, and this node too.
+// Checksum is a checksum of content, computed by both the client and this node.
 type Checksum struct {
 	_         struct{} `cbor:",toarray"`
 	Algorithm string   // such as CRC32
@@ -79,7 +79,7 @@ type Checksum struct {
 	Value     string
 }
 
-// Upload is an object that arrives in parts.
+// Upload is a multipart upload of an object.
 type Upload struct {
 	ID     string
 	Object Object // without content

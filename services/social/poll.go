@@ -2,14 +2,14 @@ package social
 
 import "time"
 
-// NewPoll is the input for a question in a post.
+// NewPoll is the input for a poll in a post.
 type NewPoll struct {
 	Options  []string  `json:"options" minItems:"2" maxItems:"10" nullable:"false" doc:"Each of up to 100 characters."`
 	Multiple bool      `json:"multiple,omitempty" doc:"Whether voters can choose several options."`
 	EndsAt   time.Time `json:"ends_at"`
 }
 
-// Poll is a question in a post, with its answers so far.
+// Poll is a poll in a post, with its votes so far.
 type Poll struct {
 	Options  []PollOption `json:"options" nullable:"false"`
 	Multiple bool         `json:"multiple"`
@@ -25,7 +25,7 @@ type PollOption struct {
 	Votes int    `json:"votes"`
 }
 
-// Bounds of a poll.
+// Limits of a poll.
 const (
 	MaxOptions = 10
 	MaxOption  = 100 // characters

@@ -32,8 +32,9 @@ func (v Visibility) Narrower(other Visibility) Visibility {
 	return Public
 }
 
-// Post is a text by a user, which may be empty if there are Media, or, when RepostOf is not empty, a repost. Counts, Viewer, Quoted and
-// Reposted are set when a post is read, not in the reply to a write.
+// Post is a text by a user, which may be empty if there are Media. If RepostOf is not empty, it is
+// a repost. Counts, Viewer, Quoted and Reposted are set when a post is read, but not in the
+// response to a write.
 type Post struct {
 	ID         string     `json:"id"`
 	Author     string     `json:"author" doc:"The author's user ID."`
@@ -106,7 +107,8 @@ type NewPost struct {
 
 	// The node sets the remaining fields. They are not part of a request.
 
-	// NotSensitive and NoLanguage say that the author chose so, whatever the account's defaults.
+	// NotSensitive and NoLanguage record the author's explicit choice, which overrides the
+	// account's defaults.
 	NotSensitive bool `json:"-"`
 	NoLanguage   bool `json:"-"`
 	// Default is the account's default visibility; empty means Public. DefaultUnknown says that it
@@ -154,7 +156,7 @@ func ParseLanguage(s string) (string, error) {
 	return tag.String(), nil
 }
 
-// Texts returns all that the author has written in a post.
+// Texts returns all the text that the author wrote in a post.
 func (p Post) Texts() []string { return p.appendAttached([]string{p.ContentWarning, p.Text}) }
 
 // OtherTexts returns Texts without the text itself, nil if the post has no other.
@@ -185,7 +187,7 @@ type PostCounts struct {
 	Replies int `json:"replies"`
 }
 
-// PostViewer says what the viewer did with a post.
+// PostViewer describes the viewer's actions on a post.
 type PostViewer struct {
 	Liked      bool `json:"liked"`
 	Reposted   bool `json:"reposted"`
@@ -196,7 +198,7 @@ type PostViewer struct {
 // PostPatch changes the fields of a post that are not nil.
 type PostPatch struct {
 	Text  *string
-	Media *[]string // the ids of all media that the post then has
+	Media *[]string // the ids of all the post's media after the change
 
 	ContentWarning *string
 	Sensitive      *bool
@@ -230,13 +232,14 @@ type PostFilter struct {
 	// Followed selects what belongs in the viewer's home timeline: posts of accounts that
 	// the viewer follows, the viewer's own, and public posts with a hashtag that the viewer follows.
 	Followed bool
-	// Searchable leaves out unlisted posts, and the posts of accounts that do not want to be found.
+	// Searchable leaves out unlisted posts, and the posts of accounts that have opted out of
+	// search.
 	Searchable bool
 }
 
-// Thread is a post with the posts that it answers and those that answer it. T is the type
-// of a post. Ancestors begin with the farthest. Each descendant comes after the post that it
-// answers; the answers to one post are in the order of their creation.
+// Thread is a post with its ancestors and replies. T is the type of a post. Ancestors begin with
+// the most distant. Each descendant comes after its parent; the replies to one post are in creation
+// order.
 type Thread[T any] struct {
 	Ancestors   []T    `json:"ancestors"`
 	Post        T      `json:"post"`
@@ -244,10 +247,10 @@ type Thread[T any] struct {
 	Next        string `json:"next,omitempty" doc:"The cursor for more replies."`
 }
 
-// Bounds of a post. MaxText is in characters.
+// Limits of a post. MaxText is in characters.
 const (
 	MaxEdits    = 1000
-	MaxCount    = 100_000 // counts of likes, reposts and replies stop there
+	MaxCount    = 100_000 // counts of likes, reposts and replies are capped at this
 	MaxText     = 5000
 	MaxWarning  = 500
 	MaxPins     = 5 // of an account

@@ -1,6 +1,6 @@
 package social
 
-// Preview tells what is behind a link in a post, in the words of that page.
+// Preview describes the target of a link in a post, using text from that page.
 type Preview struct {
 	URL         string `json:"url" doc:"The link's URL."`
 	Title       string `json:"title,omitempty"`
@@ -9,7 +9,7 @@ type Preview struct {
 	Missing     string `json:"missing,omitempty" doc:"Why there is no preview; only url is present then."`
 }
 
-// Bounds of a preview, in characters. What is longer is cut.
+// Limits of a preview, in characters. Longer text is truncated.
 const (
 	MaxPreviewTitle       = 200
 	MaxPreviewDescription = 400

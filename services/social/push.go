@@ -1,30 +1,31 @@
 package social
 
-// PushSubscription asks for an account's notifications to be sent to a device by Web Push.
+// PushSubscription subscribes a device to an account's notifications through Web Push.
 type PushSubscription struct {
 	ID        string `json:"id"`
 	Endpoint  string `json:"endpoint"`
 	PublicKey string `json:"p256dh"`   // of the device, in base64
 	Auth      string `json:"auth"`     // its authentication secret, in base64
-	Standard  bool   `json:"standard"` // encrypt as RFC 8291 says, and not as its drafts did
-	Origin    string `json:"origin"`   // the address at which the device knows the cluster
+	Standard  bool   `json:"standard"` // encrypt according to RFC 8291, not its drafts
+	Origin    string `json:"origin"`   // the address that the device uses for the cluster
 	PushSettings
 }
 
-// PushSettings says what a PushSubscription is sent.
+// PushSettings selects what is sent to a PushSubscription.
 type PushSettings struct {
 	Kinds  []NotificationKind `json:"kinds"`
 	Alerts map[string]bool    `json:"alerts"` // the same in the app's terms
 	Policy string             `json:"policy"`
 }
 
-// The policies of a PushSubscription: whose notifications it is sent.
+// The policies of a PushSubscription, which select notifications by their actor.
 const (
 	PushAll      = "all"
-	PushFollowed = "followed" // of accounts that the user follows
-	PushFollower = "follower" // of accounts that follow the user
+	PushFollowed = "followed" // from accounts that the user follows
+	PushFollower = "follower" // from accounts that follow the user
 	PushNone     = "none"
 )
 
-// MaxPushSubscriptions bounds the subscriptions of an account. Beyond it the oldest end.
+// MaxPushSubscriptions is the maximum number of subscriptions per account. Beyond it, the oldest
+// are removed.
 const MaxPushSubscriptions = 20

@@ -14,8 +14,8 @@ type RequestDirection string
 
 // The directions of friend requests.
 const (
-	Incoming RequestDirection = "in"  // others' that wait for the account's answer
-	Outgoing RequestDirection = "out" // the account's own that wait for others' answers
+	Incoming RequestDirection = "in"  // from others, waiting for the account's answer
+	Outgoing RequestDirection = "out" // from the account, waiting for others' answers
 )
 
 // RelationCounts are the numbers of an account's relations.
@@ -58,7 +58,7 @@ type SuggestionCause struct {
 	Count  int      `json:"count" doc:"How many of the accounts you follow, among those examined, follow the suggested one."`
 }
 
-// Bounds of the answers about the graph.
+// Limits of graph query results.
 const (
 	MaxSuggestionNames = 3
 	MaxPathSteps       = 6 // follows on a path

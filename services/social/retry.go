@@ -2,10 +2,10 @@ package social
 
 import "time"
 
-// RetryError is the failure of a built-in job that another server caused. The job is tried again.
+// RetryError is a failure of a built-in job that was caused by another server. The job is retried.
 type RetryError struct {
 	Reason string        // shown to the job's account
-	After  time.Duration // the least pause before the next attempt; may be 0
+	After  time.Duration // the minimum delay before the next attempt; may be 0
 }
 
 func (e *RetryError) Error() string { return e.Reason }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Scope is a permission that a token of an app may have. The names are Mastodon's. A scope
-// includes those whose names continue it: read includes read:statuses.
+// Scope is a permission that an app's token may have. The names are Mastodon's. A scope includes
+// those that extend its name: read includes read:statuses.
 type Scope string
 
 // Scopes is a set of scopes, separated by single spaces.
@@ -83,7 +83,7 @@ func (i Identity) Need(need Scope) error {
 	return Errorf(Forbidden, "this action is outside the authorized scopes; authorize the app again with the scope %s", need)
 }
 
-// ClientTokenPrefix begins a token that an app has for itself, without an account.
+// ClientTokenPrefix is the prefix of an app's own token, which has no account.
 const ClientTokenPrefix = "gvc1."
 
 // IsClientToken reports whether a token claims to be that of an app without an account.

@@ -46,19 +46,19 @@ type SearchHit struct {
 	Highlight string          `json:"highlight"`
 }
 
-// TagFinding is a hashtag that was found.
+// TagFinding is a hashtag in search results.
 type TagFinding struct {
 	Tag   string `json:"tag" doc:"Normalized, without #."`
 	Posts int    `json:"posts" doc:"Public posts with the hashtag."`
 }
 
-// MaxTag bounds a hashtag, in characters. Only the first MaxTags of a post count.
+// MaxTag is the maximum length of a hashtag, in characters. Only the first MaxTags of a post count.
 const (
 	MaxTag  = text.MaxTag
 	MaxTags = text.MaxTags
 )
 
-// MaxFollowedTags bounds the hashtags that an account follows.
+// MaxFollowedTags is the maximum number of hashtags that an account can follow.
 const MaxFollowedTags = 100
 
 // FollowedTag is a hashtag whose public posts appear in an account's home timeline.

@@ -2,7 +2,7 @@ package social
 
 import "time"
 
-// Security says how the owner of an account gets back in, and what keeps others out.
+// Security describes an account's recovery options and second factor.
 type Security struct {
 	Email         string `json:"email,omitempty" doc:"The confirmed address."`
 	Unconfirmed   string `json:"unconfirmed_email,omitempty" doc:"An address that is awaiting confirmation."`
@@ -10,14 +10,14 @@ type Security struct {
 	RecoveryCodes int    `json:"recovery_codes" doc:"How many are left."`
 }
 
-// Enrolment is what an authenticator app needs (TOTP, RFC 6238).
+// Enrolment holds the data needed to set up an authenticator app (TOTP, RFC 6238).
 type Enrolment struct {
 	Secret string `json:"secret" doc:"The secret in Base32, for manual entry."`
 	URI    string `json:"uri" doc:"The otpauth URL."`
 	QR     []byte `json:"qr" doc:"The URL as a QR code in PNG format."`
 }
 
-// ResetCode sets a new password, once.
+// ResetCode is a single-use code for setting a new password.
 type ResetCode struct {
 	Code      string    `json:"code"`
 	URL       string    `json:"url" doc:"The path of the password reset page, on any node."`
@@ -53,14 +53,14 @@ type ApplicationKey struct {
 	Key         string     `json:"key,omitempty" doc:"The key itself. It is shown only when it is created."`
 }
 
-// NewApplicationKey asks for a key for an application.
+// NewApplicationKey is the input for creating an application key.
 type NewApplicationKey struct {
 	Application string `json:"application" minLength:"1" maxLength:"64" doc:"A name of your choice. Several keys can share it."`
 	PublicOnly  bool   `json:"public_only,omitempty" doc:"Give access only to public data."`
 	Days        int    `json:"days,omitempty" minimum:"1" maximum:"36500" default:"365" doc:"How long the key is valid."`
 }
 
-// KeyRevocation says which keys of applications to revoke. Exactly one member is set.
+// KeyRevocation selects the application keys to revoke. Exactly one field is set.
 type KeyRevocation struct {
 	ID          string `json:"id,omitempty" maxLength:"64" doc:"The ID of a key that is listed."`
 	Key         string `json:"key,omitempty" maxLength:"256" doc:"A key itself, listed or not."`

@@ -13,7 +13,7 @@ type Page[T any] struct {
 	Prev  string `json:"prev,omitempty" doc:"In lists of posts: the cursor for newer items, including future ones."`
 }
 
-// MaxPage and DefaultPage bound the items of one page.
+// MaxPage and DefaultPage are the maximum and default number of items per page.
 const (
 	MaxPage     = 100
 	DefaultPage = 40
@@ -23,7 +23,7 @@ const (
 type PageRequest struct {
 	Cursor string
 	Limit  int
-	// NewestFirst turns a list of accounts around, and gives it the cursors of a list of posts.
+	// NewestFirst reverses a list of accounts, and gives it cursors like those of a list of posts.
 	NewestFirst bool
 }
 
@@ -31,19 +31,20 @@ type PageRequest struct {
 // anonymous visitor.
 type Identity struct {
 	User string // user id
-	// TokenID is the id of the log-in. All tokens of a log-in have it.
+	// TokenID is the id of the login, which all its tokens share.
 	TokenID string
 	Expires time.Time
-	// Generation is that of the account's tokens. A token of an earlier one is not valid.
+	// Generation is the generation of the account's tokens. A token of an earlier generation is not
+	// valid.
 	Generation string
 	// Queue is set for a worker token, and names the only queue on which it may work.
 	Queue string
-	// App is set for the token of an OAuth app, which may do only what Scopes allow. A token that the
-	// app has for itself has no User.
+	// App is set for the token of an OAuth app, which may do only what Scopes allow. An app's own
+	// token has no User.
 	App    string
 	Scopes Scopes
-	// Reviewing is set for a moderator who asks for the posts of an account or for one post: these
-	// are shown although their author is silenced or suspended.
+	// Reviewing is set for a moderator who requests an account's posts or a single post. These are
+	// shown even if their author is silenced or suspended.
 	Reviewing bool
 }
 
@@ -57,7 +58,7 @@ type Session struct {
 	User      User      `json:"user"`
 }
 
-// LogIn is a log-in as the account's owner sees it.
+// LogIn is a login as the account's owner sees it.
 type LogIn struct {
 	ID        string    `json:"id"`
 	Device    string    `json:"device" doc:"The name given at login, or a description of the User-Agent, such as Firefox on Linux. Empty if unknown."`
@@ -69,5 +70,5 @@ type LogIn struct {
 	App *AuthorizedApp `json:"app,omitempty" doc:"Set for the token of an OAuth app. The device is then the app's name."`
 }
 
-// MaxDevice bounds the characters of the name of a device.
+// MaxDevice is the maximum length of a device name, in characters.
 const MaxDevice = 64

@@ -27,7 +27,7 @@ type PostImport struct {
 	Lost    []Skip // what the copy lacks, with Type, Reason and Detail
 }
 
-// MarkKind is what an account did with a post, as the type of a line of an archive.
+// MarkKind is a kind of action on a post, used as the type of a line in an archive.
 type MarkKind string
 
 // The marks.
@@ -80,7 +80,7 @@ const (
 	SkipNoSuchList    = "no-such-list"   // neither here nor made by an import
 	SkipNoSuchPost    = "no-such-post"   // does not exist, or the account may not see it
 	SkipNoSuchUser    = "no-such-user"   // neither the id nor the name is known here
-	SkipNotImportable = "not-importable" // up to others, such as followers
+	SkipNotImportable = "not-importable" // controlled by others, such as followers
 	SkipRepeated      = "repeated"       // the archive has it twice
 	SkipUnknown       = "unknown"        // of a type that this release does not know
 	SkipYourself      = "yourself"       // nobody follows themselves

@@ -1,6 +1,6 @@
 package social
 
-// TrendingTag is a hashtag that more people use than is usual for it.
+// TrendingTag is a hashtag that more people than usual are using.
 type TrendingTag struct {
 	Tag     string  `json:"tag" doc:"Normalized, without #."`
 	Posts   int     `json:"posts" doc:"Public posts of the last 24 hours with the hashtag."`

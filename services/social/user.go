@@ -26,7 +26,7 @@ type User struct {
 	Standing     Standing `json:"standing,omitempty" enum:"silenced,suspended,pending" doc:"silenced: only followers see its activity. pending: its sign-up is awaiting approval. Only moderators can see suspended and pending accounts."`
 }
 
-// ProfileField is a line that a user adds to the profile, such as a website.
+// ProfileField is a custom field that a user adds to the profile, such as a website.
 type ProfileField struct {
 	Name  string `json:"name" minLength:"1" maxLength:"64"`
 	Value string `json:"value" minLength:"1" maxLength:"255"`
@@ -60,7 +60,7 @@ type UserPatch struct {
 	Unsearchable *bool `json:"unsearchable,omitempty" doc:"Whether your account and posts are excluded from search."`
 }
 
-// Notice tells an account's owner what the system or a moderator did to the account.
+// Notice informs an account's owner of what the system or a moderator did to the account.
 type Notice struct {
 	ID          string    `json:"id"`
 	Kind        string    `json:"kind" enum:"renamed,moderated" doc:"moderated: a moderator took action; you can appeal with POST /v1/appeals. renamed: the account was renamed because another account had claimed the username first during a network split."`
@@ -79,31 +79,31 @@ const (
 	NoticeModerated = "moderated" // the notice has the id of the Action
 )
 
-// Bounds of a user's texts, in characters.
+// Limits of a user's texts, in characters.
 //
-// A username is 1 to MaxUsername of a-z, 0-9 and _, and not Reserved. Upper case is
-// folded, so that no two names differ only by case and I does not pass for l. Only ASCII
-// is allowed, so that each name is its own NFKC form and no letter of another script
-// passes for one of it. Digits stay distinct from letters that resemble them; otherwise
-// user1 would keep out userl.
+// A username has 1 to MaxUsername characters from a-z, 0-9 and _, and is not Reserved. Upper case
+// is folded, so that no two names differ only by case and I cannot be mistaken for l. Only ASCII is
+// allowed, so that each name is its own NFKC form and no letter of another script can imitate an
+// ASCII one. Digits stay distinct from letters that resemble them; otherwise user1 would block
+// userl.
 const (
 	MaxUsername    = 32
 	MinPassword    = 8
 	MaxPassword    = 256
 	MaxDisplayName = 64
 	MaxBio         = 500
-	MaxAvatar      = 500 // bytes; of a header, too
+	MaxAvatar      = 500 // bytes; also applies to the header
 
 	MaxProfileFields = 4
 	MaxFieldName     = 64
 	MaxFieldValue    = 255
 )
 
-// Reserved reports whether a name is refused because its account could pass for those who
-// run the service, with digits for the letters that they resemble, or because a program
-// takes the word for something else: me is the account of a token, everyone, here and all
-// are called together in many apps, and null and undefined are what a faulty one sends for
-// no name. Who has such a name already keeps it.
+// Reserved reports whether a name is refused. One reason is that the account could impersonate the
+// people who run the service, including with digits in place of similar letters. The other is that
+// programs give the word a special meaning: me is a token's own account; everyone, here and all are
+// group mentions in many apps; and null and undefined are what buggy programs send for a missing
+// name. Accounts that already have such a name keep it.
 func Reserved(name string) bool {
 	name = FoldName(name)
 	switch name {

@@ -48,8 +48,8 @@ func (w Webhook) Channels() []string {
 	return channels
 }
 
-// Operators stands for an account in whose name operators register webhooks. These get the
-// public events of all accounts. Nobody can log in to it.
+// Operators is the id of a pseudo-account under which operators register webhooks. These receive
+// the public events of all accounts. Nobody can log in to it.
 var Operators = DerivedID(0, time.UnixMilli(0), "operators")
 
 // The events that are not kinds of notifications.
@@ -59,7 +59,7 @@ const (
 	PostRemoved = "post.deleted"
 
 	EveryNotification = "*"        // stands for all kinds of notification
-	MessageEvent      = "message:" // before the name of a channel
+	MessageEvent      = "message:" // followed by the name of a channel
 	WebhookTest       = "test"     // made on request
 )
 
@@ -85,9 +85,9 @@ type DeliveryState string
 
 // The states of a delivery.
 const (
-	DeliveryPending   DeliveryState = "pending"   // is to be sent, or sent again
+	DeliveryPending   DeliveryState = "pending"   // waiting to be sent or retried
 	DeliveryDelivered DeliveryState = "delivered" // was accepted
-	DeliveryDead      DeliveryState = "dead"      // was given up
+	DeliveryDead      DeliveryState = "dead"      // failed permanently
 )
 
 // WebhookDelivery is the delivery of one event to one webhook.
@@ -105,7 +105,7 @@ type WebhookDelivery struct {
 	FinishedAt    *time.Time `json:"finished_at,omitempty"`
 }
 
-// Bounds of webhooks. Concurrent requests can exceed the one on their number.
+// Limits of webhooks. Concurrent requests can exceed the limit on their number.
 const (
 	MaxWebhooks           = 10     // of an account
 	MaxWebhookEvents      = 32     // of a webhook

@@ -25,7 +25,7 @@ func (w *writer) line(v any) error {
 	return err
 }
 
-// Export writes the account of who to w. If ref does not name that account, it fails
+// Export writes the authenticated user's account to w. If ref does not name that account, it fails
 // before it writes anything.
 func (s *Service) Export(ctx context.Context, w io.Writer, who social.Identity, ref string) error {
 	u, err := s.own(ctx, who, ref)

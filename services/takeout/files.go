@@ -9,11 +9,11 @@ import (
 	"grapevine/services/social"
 )
 
-// filePiece is how much of a file a line has.
+// filePiece is the number of file bytes per line.
 const filePiece = 96 << 10
 
-// fileLine has a part of a picture, video or sound, before the line that shows it. The last part
-// has no More.
+// fileLine holds a piece of an image, video or audio file, and precedes the line that uses the
+// file. More is false for the last piece.
 type fileLine struct {
 	Type        string `json:"type"`
 	ID          string `json:"id"`
@@ -51,13 +51,13 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-// taking is a file that is being imported.
+// fileImport is a file that is being imported.
 type taking struct {
 	id   string
-	line int // the first
+	line int // its first line
 	to   *io.PipeWriter
-	done chan error   // has one when the file is there, or is refused
-	made social.Media // then
+	done chan error   // receives the result of the upload
+	made social.Media // valid once done has received
 }
 
 var errCutOff = errors.New("the rest of the file is missing")
@@ -84,7 +84,7 @@ func (im *importing) file(ctx context.Context, b []byte) error {
 		go func() {
 			var err error
 			t.made, err = im.media.Upload(ctx, im.who, from, l.Description)
-			from.CloseWithError(io.ErrClosedPipe) // so that nobody waits to write the rest
+			from.CloseWithError(io.ErrClosedPipe) // unblock the writer of the remaining data
 			t.done <- err
 		}()
 	}
@@ -94,15 +94,15 @@ func (im *importing) file(ctx context.Context, b []byte) error {
 	return nil
 }
 
-// endFile waits until a file is there, if one is being imported. Failed, if not nil, is why it will
-// not be complete. A refusal is reported; other errors end the import.
+// endFile waits for the current file's upload, if there is one. failed, if not nil, is the reason
+// why the file is incomplete. A rejected file is reported as skipped; other errors end the import.
 func (im *importing) endFile(failed error) error {
 	t := im.taking
 	if t == nil {
 		return nil
 	}
 	im.taking = nil
-	t.to.CloseWithError(failed) // nil is its end
+	t.to.CloseWithError(failed) // nil means EOF
 	err := <-t.done
 	im.files[t.id] = t.made
 	switch kind := social.KindOf(err); {
@@ -118,7 +118,7 @@ func (im *importing) endFile(failed error) error {
 	return nil
 }
 
-// shown returns what is here of the media of a post.
+// importedMedia returns the local copies of a post's media.
 func (im *importing) shown(all []social.Media) (here []social.Media) {
 	for _, m := range all {
 		if m := im.files[m.ID]; m.ID != "" {
@@ -128,7 +128,7 @@ func (im *importing) shown(all []social.Media) (here []social.Media) {
 	return here
 }
 
-// pictures shows the imported pictures of a profile.
+// pictures sets the imported images on a profile.
 func (im *importing) pictures(ctx context.Context, archived social.User) error {
 	for place, url := range map[string]string{"avatar": archived.Avatar, "header": archived.Header} {
 		m := im.files[social.MediaOf(url)]

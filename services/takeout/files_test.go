@@ -53,7 +53,8 @@ func TestPostsAndProfilesKeepTheirFilesInAnotherNetwork(t *testing.T) {
 		t.Errorf("the avatar is %q, %v", mia.Avatar, err)
 	}
 
-	// Half of a file, and one that is none, are left out; what shows them stays if it has a text.
+	// A truncated file and an invalid one are skipped; a post that uses them is imported if it has
+	// text.
 	first := strings.Split(file, "\n")[0]
 	part := func(id, more string) string {
 		return `{"type":"file","id":"` + id + `","data":"aGVsbG8="` + more + "}\n"

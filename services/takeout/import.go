@@ -16,19 +16,22 @@ import (
 	"grapevine/services/social"
 )
 
-// Import reads an export, or a list of accounts as CSV, from r into who's account, which ref
-// must name. What such a list is, following, blocks, mutes or lists, is in the list or else in
-// kind. An export has display name, bio, pictures and fields; posts with their files, as the account's own; marks of posts that exist here;
-// relations to accounts with the same id here or, failing that, the same name; lists.
-// Friends get a friend request as usual. It fails with Invalid if the file is not an
-// export. A line that cannot be imported is skipped and reported. What was imported
-// before a failure stays.
+// Import reads an export, or a CSV list of accounts, from r into the authenticated user's account,
+// which ref must name. The type of a list (following, blocks, mutes or lists) comes from the file
+// or else from kind.
+//
+// From an export it imports the display name, bio, images and fields; posts with their files, as
+// the account's own; marks on posts that exist here; relations to accounts with the same id here
+// or, failing that, the same name; and lists. Friends get a friend request as usual.
+//
+// It fails with Invalid if the file is not an export. A line that cannot be imported is skipped and
+// reported. Data imported before a failure is kept.
 func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, ref, kind string) (social.Imported, error) {
 	if err := s.Check(ctx, who, ref, kind); err != nil {
 		return social.Imported{}, err
 	}
 	im := &importing{Service: s, who: who, skips: map[[2]string]int{}, files: map[string]social.Media{}}
-	defer func() { _ = im.endFile(errCutOff) }() // the import has failed, or its end is missing
+	defer func() { _ = im.endFile(errCutOff) }() // in case the import failed or the file is truncated
 	im.done.Skipped = []social.Skip{}
 	im.relations = im.newRelations()
 	file := bufio.NewReader(&lineEnds{from: text.Saved(r)})
@@ -64,28 +67,27 @@ func (s *Service) Import(ctx context.Context, r io.Reader, who social.Identity, 
 
 // isArchive reports whether a file begins like an archive.
 func isArchive(file *bufio.Reader) bool {
-	begin, _ := file.Peek(512) // a read error comes again
+	begin, _ := file.Peek(512) // a read error recurs on the next read
 	return bytes.HasPrefix(bytes.TrimSpace(begin), []byte("{"))
 }
 
 var errNoFile = social.InvalidField("body",
 	`must be an export, whose first line is {"type":%q,"version":%d,…}, or a list of accounts as CSV, with addresses like ada@example.org`, typeHeader, version)
 
-// maxDetail bounds the names of accounts that are not here, in bytes.
+// maxDetail is the maximum size in bytes of the reported names of unknown accounts.
 const maxDetail = 4 << 10
 
-// importing is the state of an import. Items of one kind are collected, and imported in
-// batches.
+// importer is the state of an import. It collects items of one kind and imports them in batches.
 type importing struct {
 	*Service
 	who   social.Identity
 	line  int  // the current one
 	begun bool // the first line was read
 	done  social.Imported
-	skips map[[2]string]int // type and reason → place in done.Skipped
+	skips map[[2]string]int // type and reason → index in done.Skipped
 
 	taking *taking                 // nil if no file is being imported
-	files  map[string]social.Media // by their ids in the export; without an id here, one was refused
+	files  map[string]social.Media // by id in the export; a rejected file has no local id
 
 	waitingPosts   waiting[social.ArchivedPost]
 	waitingEdits   waiting[social.ArchivedEdit]
@@ -95,13 +97,13 @@ type importing struct {
 	titled         map[string]string // ids of lists by title, for a list of accounts; nil until needed
 }
 
-// waiting is a batch of items, with the numbers of their lines.
+// pending is a batch of items, with their line numbers.
 type waiting[T any] struct {
 	items []T
 	lines []int
 }
 
-// settle counts the imported items, reports the skipped ones, and empties w.
+// finishBatch counts the imported items, reports the skipped ones, and empties w.
 func settle[T any](im *importing, w *waiting[T], kind string, skipped []string, taken *int) {
 	for i, reason := range skipped {
 		if reason == "" {
@@ -117,7 +119,7 @@ func settle[T any](im *importing, w *waiting[T], kind string, skipped []string, 
 	w.items, w.lines = w.items[:0], w.lines[:0]
 }
 
-// wait adds a line to w. It reports whether the batch is full.
+// queueLine decodes a line and adds it to w. It reports whether the batch is full.
 func wait[T, L any](im *importing, w *waiting[T], kind string, b []byte, said func(L) T) (enough bool) {
 	var l L
 	if err := json.Unmarshal(b, &l); err != nil {
@@ -127,7 +129,7 @@ func wait[T, L any](im *importing, w *waiting[T], kind string, b []byte, said fu
 	return hold(im, w, said(l))
 }
 
-// hold adds an item of the current line to w. It reports whether the batch is full.
+// queueItem adds an item from the current line to w. It reports whether the batch is full.
 func hold[T any](im *importing, w *waiting[T], item T) (enough bool) {
 	w.items, w.lines = append(w.items, item), append(w.lines, im.line)
 	return len(w.items) == batch
@@ -146,7 +148,7 @@ func (im *importing) skip(kind, reason, detail string, line int) {
 	}
 }
 
-// take handles a line.
+// importLine handles one line.
 func (im *importing) take(ctx context.Context, b []byte) error {
 	if len(bytes.TrimSpace(b)) == 0 {
 		return nil
@@ -263,7 +265,8 @@ func (im *importing) muteWords(ctx context.Context, more []string) error {
 	return im.users.MuteWords(ctx, im.who, im.who.User, append(words, more...))
 }
 
-// kept returns a patch for a protection that the exported account had. An import takes none away.
+// enableOnly returns a patch value for a protection that the exported account had. An import never
+// disables one.
 func kept(on bool) *bool {
 	if on {
 		return &on
@@ -271,7 +274,7 @@ func kept(on bool) *bool {
 	return nil
 }
 
-// externalURL returns the address of a picture unless it was uploaded to the exporting cluster.
+// externalURL returns the URL of an image unless it was uploaded to the exporting cluster.
 func externalURL(picture string) *string {
 	if social.MediaOf(picture) != "" {
 		return nil
@@ -307,7 +310,7 @@ func (im *importing) flushPosts(ctx context.Context) error {
 	return err
 }
 
-// vote imports a vote after the posts, one of which may have its poll.
+// vote imports a vote after the pending posts, one of which may contain its poll.
 func (im *importing) vote(ctx context.Context, b []byte) error {
 	var l voteLine
 	if err := json.Unmarshal(b, &l); err != nil {

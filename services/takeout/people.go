@@ -8,8 +8,7 @@ import (
 	"grapevine/services/social"
 )
 
-// relation is a kind of relation to other accounts, with the lines that wait to be
-// imported.
+// relation is a kind of relation to other accounts, with its pending lines.
 type relation struct {
 	kind    string
 	act     func(ctx context.Context, who social.Identity, ref, other string) error
@@ -35,7 +34,7 @@ func (im *importing) relationOf(kind string) *relation {
 	return im.relations[slices.IndexFunc(im.relations, func(r *relation) bool { return r.kind == kind })]
 }
 
-// relate reads a line of a relation.
+// relate handles a line that describes a relation.
 func (im *importing) relate(ctx context.Context, kind string, b []byte) error {
 	r := im.relationOf(kind)
 	if wait(im, &r.waiting, kind, b, func(l personLine) person { return l.person }) {
@@ -66,8 +65,8 @@ func (im *importing) flushPeople(ctx context.Context, r *relation) error {
 	return nil
 }
 
-// refused returns the reason for skipping what failed with err, or an error that ends the
-// import. Absent is the reason for NotFound.
+// skipReason returns the reason for skipping an item that failed with err, or an error that ends
+// the import. absent is the reason for NotFound.
 func refused(err error, absent string) (reason string, _ error) {
 	switch social.KindOf(err) {
 	case social.NotFound:
@@ -95,7 +94,7 @@ func (im *importing) flushMarks(ctx context.Context) (err error) {
 	return nil
 }
 
-// list imports a list at once, since there are few and their members come next.
+// list imports a list immediately, since there are few and their members come next.
 func (im *importing) list(ctx context.Context, b []byte) error {
 	var l listLine
 	if err := json.Unmarshal(b, &l); err != nil {
@@ -154,7 +153,7 @@ func (im *importing) add(ctx context.Context, list, user string) (reason string,
 	return refused(im.lists.Add(ctx, im.who, id, user), social.SkipNoSuchUser)
 }
 
-// here returns the ids of people on this cluster, "" for one who is unknown.
+// localIDs returns the ids of people in this cluster, "" for an unknown one.
 func (im *importing) here(ctx context.Context, people []person) ([]string, error) {
 	if len(people) == 0 {
 		return nil, nil

@@ -50,7 +50,7 @@ func (im *importing) followedTag(ctx context.Context, b []byte) error {
 	})
 }
 
-// takeOne decodes a line and applies it. A line that is malformed or refused is skipped.
+// importOne decodes a line and applies it. A malformed or rejected line is skipped.
 func takeOne[L any](im *importing, kind string, b []byte, apply func(L) error) error {
 	var l L
 	if json.Unmarshal(b, &l) != nil {

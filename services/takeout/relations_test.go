@@ -7,8 +7,8 @@ import (
 	"grapevine/services/social"
 )
 
-// standing gives an account one of everything that an archive holds besides posts: a
-// friend request to bob, cyd blocked, dan muted, and bob in a list.
+// addRelations gives an account one of everything that an archive holds besides posts: a friend
+// request to bob, cyd blocked, dan muted, and bob in a list.
 func (w *world) standing(ann, bob, cyd, dan social.Identity) (list string) {
 	w.t.Helper()
 	_, err := w.graph.Befriend(w.t.Context(), ann, ann.User, bob.User)

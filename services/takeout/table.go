@@ -15,11 +15,11 @@ import (
 	"grapevine/services/social"
 )
 
-// MaxTable bounds the bytes of a list of accounts as CSV.
+// MaxTable is the maximum size in bytes of a CSV list of accounts.
 const MaxTable = 4 << 20
 
-// accountColumn is the first column of Mastodon's lists of accounts. The others tell what the
-// accounts are to the user. Its blocks, and its lists with their titles, have no header.
+// accountColumn is the first column of Mastodon's lists of accounts. The other columns indicate the
+// type of relation. Mastodon's files of blocks, and of lists with their titles, have no header.
 const accountColumn = "account address"
 
 var kindOfColumn = map[string]string{
@@ -27,10 +27,10 @@ var kindOfColumn = map[string]string{
 	"list name": typeMember,
 }
 
-// otherColumns begin Mastodon's files that are no lists of accounts.
+// otherColumns holds the first columns of Mastodon's files that are not lists of accounts.
 var otherColumns = map[string]string{"#domain": "domains", "#uri": "bookmarks"}
 
-// kindOf has what an import can be told that a list of accounts is.
+// kindOf maps the list types that an import accepts to line types.
 var kindOf = map[string]string{"following": typeFollowing, "blocks": typeBlock, "mutes": typeMute, "lists": typeMember}
 
 var (
@@ -41,15 +41,15 @@ var (
 // table is a list of accounts as CSV.
 type table struct {
 	rows    [][]string
-	lines   []int // where the rows begin
+	lines   []int // the line number at which each row starts
 	kind    string
-	says    []string // the kinds that the file itself claims to be
+	says    []string // the kinds that the file itself indicates
 	account int      // the column with the addresses
 	address *regexp.Regexp
 }
 
-// readTable reads a list of accounts of any separator. Kind is "" if it is to be found in
-// the list. If the list says otherwise, it is refused.
+// readTable reads a list of accounts with any separator. If kind is "", it is inferred from the
+// file. A file that contradicts kind is rejected.
 func readTable(r io.Reader, kind string) (*table, error) {
 	file, err := io.ReadAll(io.LimitReader(r, MaxTable+1))
 	if err != nil {
@@ -80,7 +80,7 @@ func readTable(r io.Reader, kind string) (*table, error) {
 	return nil, errNoFile
 }
 
-// settleKind sets the kind from the file if none was given, and checks that the two agree.
+// resolveKind sets the kind from the file if none was given, and checks that the two agree.
 func (t *table) settleKind() error {
 	says := slices.Compact(t.says)
 	switch {
@@ -98,7 +98,7 @@ func (t *table) settleKind() error {
 	return nil
 }
 
-// nameOf returns what an import calls a kind of list.
+// nameOf returns the name of a list type as it is given to Import.
 func nameOf(kind string) string {
 	for name, k := range kindOf {
 		if k == kind {
@@ -114,7 +114,7 @@ func (t *table) split(file []byte, separator rune) {
 	for {
 		row, err := r.Read()
 		if err != nil {
-			return // at the end, or for a separator that is none
+			return // end of file, or an invalid separator
 		}
 		for i, cell := range row {
 			row[i] = norm.NFC.String(strings.Join(strings.Fields(cell), " "))
@@ -124,8 +124,8 @@ func (t *table) split(file []byte, separator rune) {
 	}
 }
 
-// findHeader finds the names of the columns, which may follow a title, and drops what is
-// above the accounts.
+// findHeader finds the column names, which may follow a title, and drops the rows above the
+// accounts.
 func (t *table) findHeader() bool {
 	for i, row := range t.rows {
 		names := make([]string, len(row))
@@ -156,7 +156,8 @@ func (t *table) findAddresses() bool {
 		if t.account < 0 {
 			continue // a title
 		}
-		// Mastodon's lists have a title and an address. A number there counts the rows of a spreadsheet.
+		// Mastodon's lists have a title and an address. A number in place of the title is a
+		// spreadsheet's row number.
 		titled := len(row) == 2 && t.account == 1 && strings.Trim(row[0], "0123456789.") != ""
 		if titled && fullAddress.MatchString(row[1]) || t.kind == "" && t.title(row) != "" {
 			t.says = []string{typeMember}
@@ -167,7 +168,7 @@ func (t *table) findAddresses() bool {
 	return false
 }
 
-// last returns the place of the last cell that matches, or -1.
+// last returns the index of the last cell that matches, or -1.
 func last(row []string, address *regexp.Regexp) int {
 	for i, cell := range slices.Backward(row) {
 		if address.MatchString(cell) {
@@ -187,7 +188,7 @@ func (t *table) title(row []string) string {
 	return ""
 }
 
-// takeTable imports a list of accounts. Accounts are known by their names alone.
+// importTable imports a list of accounts. Accounts are matched by name only.
 func (im *importing) takeTable(ctx context.Context, t *table) error {
 	for i, row := range t.rows {
 		im.line = t.lines[i]
@@ -217,7 +218,7 @@ func (im *importing) takeTable(ctx context.Context, t *table) error {
 	return nil
 }
 
-// addTo puts an account on the list with a title, which is made if there is none.
+// addTo adds an account to the list with a title, and creates the list if necessary.
 func (im *importing) addTo(ctx context.Context, title string, p person) error {
 	if im.titled == nil {
 		lists, err := im.ownLists(ctx, im.who)

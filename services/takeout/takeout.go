@@ -1,10 +1,10 @@
-// Package takeout exports an account to a file for its owner, and imports such a file:
-// profile, posts with their files, likes, bookmarks, pins, votes, relations to other accounts, and lists,
-// with one JSON object per line.
+// Package takeout exports an account to a file for its owner, and imports such a file. The file has
+// one JSON object per line: the profile, posts with their files, likes, bookmarks, pins, votes,
+// relations to other accounts, and lists.
 //
-// The first line identifies the file, and the last one shows that it is complete. An
-// import can be repeated, or interrupted and started again: what exists already is
-// skipped. It also takes the lists of accounts that Mastodon exports, and spreadsheets save.
+// The first line identifies the file, and the last one shows that it is complete. An import can be
+// repeated, or interrupted and restarted: existing items are skipped. The package also imports
+// lists of accounts exported by Mastodon or saved by spreadsheets.
 package takeout
 
 import (
@@ -94,10 +94,10 @@ func New(users Users, posts Posts, graph Graph, lists Lists, filters Filters, me
 	return &Service{users: users, posts: posts, graph: graph, lists: lists, filters: filters, media: media, now: now}
 }
 
-// The types of lines, in the order in which a file has them.
+// The types of lines, in file order.
 const (
 	typeHeader    = "grapevine-export"
-	typeFile      = "file" // before what shows it
+	typeFile      = "file" // before the line that uses it
 	typeProfile   = "profile"
 	typePost      = "post"
 	typeEdit      = "edit" // after its post, latest first
@@ -106,7 +106,7 @@ const (
 	typeTag       = "followed-tag"
 	typeFollowing = "following"
 	typeFollower  = "follower"
-	typeFriend    = "friend" // or an account that was asked to be one
+	typeFriend    = "friend" // or an account that was sent a friend request
 	typeBlock     = "block"
 	typeMute      = "mute"
 	typeList      = "list"
@@ -120,11 +120,11 @@ var marks = [...]social.MarkKind{social.MarkLike, social.MarkBookmark, social.Ma
 
 const version = 1
 
-// MaxLine bounds the bytes of a line. It has room for an edited post of four-byte
-// characters, each of them escaped.
+// MaxLine is the maximum size of a line in bytes. It fits an edited post of four-byte characters,
+// all of them escaped.
 const MaxLine = 256 << 10
 
-// batch is how many things are read or written at once.
+// batch is the number of items read or written at once.
 const batch = 100
 
 type header struct {
@@ -138,7 +138,7 @@ type header struct {
 type person struct {
 	ID       string `json:"id"`
 	Username string `json:"username"`
-	address  string // on another network, if the file has that alone
+	address  string // on another network, if the file has nothing else
 }
 
 func (p person) name() string { return cmp.Or(p.address, p.Username, p.ID) }
@@ -188,7 +188,8 @@ type (
 	}
 )
 
-// Check returns the error with which Import would refuse any file or, without a kind, Export the account.
+// Check returns the error that Import would return for any file or, if kind is empty, that Export
+// would return.
 func (s *Service) Check(ctx context.Context, who social.Identity, ref, kind string) error {
 	if _, err := s.own(ctx, who, ref); err != nil {
 		return err
@@ -199,7 +200,7 @@ func (s *Service) Check(ctx context.Context, who social.Identity, ref, kind stri
 	return nil
 }
 
-// own returns the user of ref, which must be who's own account.
+// own returns the user that ref names, which must be the authenticated user.
 func (s *Service) own(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	if who.Anonymous() {
 		return social.User{}, social.Errorf(social.Unauthenticated, "log in to export or import your account")

@@ -162,7 +162,7 @@ func TestAnAccountIsExportedAndImportedByItsOwnerAlone(t *testing.T) {
 	}
 }
 
-// The file of one cluster becomes an account of another, where people have other ids.
+// An export from one cluster is imported into another, where people have different ids.
 func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)
@@ -228,8 +228,8 @@ func TestAnArchiveIsTakenIntoAnotherNetwork(t *testing.T) {
 	}
 }
 
-// TestAnImportTakesWhatIsDeclared compares the rows of an account that took an archive of
-// everything with the table of services/platform/schema.
+// The test imports an archive that has everything, and compares the account's rows with the table
+// in services/platform/schema.
 func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	t.Parallel()
 	old, w := newWorld(t), newWorld(t)
@@ -257,7 +257,7 @@ func TestAnImportTakesWhatIsDeclared(t *testing.T) {
 	}
 	w.take(me, old.export(ann))
 	for f, kind := range schema.Kinds() {
-		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser // whose fields it took
+		got := len(w.rows.Keys(f)) > before[f] || f == schema.FamilyUser // its fields were imported
 		if kind.IsSource() && got != kind.IsImported() {
 			t.Errorf("family %d, %s: taken %v, declared %v", f, kind.Name, got, kind.IsImported())
 		}
@@ -282,7 +282,7 @@ func TestToImportAgainChangesNothing(t *testing.T) {
 	if done := w.take(eve, file); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
 		t.Errorf("again: %+v", done)
 	}
-	// What was exported from the copy belongs to the copy, and is known there.
+	// An export of the imported account is recognized as that account's own.
 	if done := w.take(eve, w.export(eve)); done.Posts != 0 || skipped(done, "post", social.SkipExists) != 230 {
 		t.Errorf("the copy's own: %+v", done)
 	}
@@ -397,7 +397,7 @@ func TestTheLongestPostsFitALineAndAWrite(t *testing.T) {
 	}
 }
 
-// An import fails only by refusing the file, whatever the file contains.
+// Whatever the file contains, an import fails only by rejecting it.
 func FuzzImport(f *testing.F) {
 	f.Add(header + `{"type":"post","id":"01ARZ3NDEKTSV4RRFFQ69G5FAV","text":"t","visibility":"public","edited_at":"0001-01-01T00:00:00Z"}`)
 	f.Add(header + `{"type":"following","username":"ann"}` + "\n" + `{"type":"profile","avatar":"x"}`)

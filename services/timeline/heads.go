@@ -18,7 +18,7 @@ type head struct {
 // whole reports whether the head is the entire list.
 func (h head) whole() bool { return len(h.ids) < h.limit }
 
-// page returns what a scan of the list would, and whether the head reaches that far.
+// page returns what a scan of the list would return, and whether the head covers that range.
 func (h head) page(after string, older bool, limit int) ([]string, bool) {
 	if older && after == "" {
 		return h.ids[:min(limit, len(h.ids))], len(h.ids) >= limit || h.whole()
@@ -61,7 +61,7 @@ func weighAuthors(key string, authors []string) uint32 {
 	return uint32(entryOverhead + len(key) + idBytes*len(authors))
 }
 
-// caches hold the newest entries of home timelines, and what is merged into them.
+// caches holds the newest entries of home timelines, and the data that is merged into them.
 type caches struct {
 	homes   *cache.Cache[head]       // by reader
 	merged  *cache.Cache[[]string]   // authors merged into a home, by reader
@@ -82,7 +82,7 @@ func newCaches(bytes uint64) (c caches, err error) {
 // Invalidate implements store.Invalidator. It must be called for every change applied on
 // this node.
 func (s *Service) Invalidate(keys []store.Key) {
-	var last store.Key // the entries of a home come one after another
+	var last store.Key // the entries of one home timeline are adjacent
 	for _, k := range keys {
 		owner, _, ok := schema.Split(k)
 		if k.Sort = owner; !ok || k == last {
@@ -102,14 +102,14 @@ func (s *Service) Invalidate(keys []store.Key) {
 	}
 }
 
-// cachesHome reports whether what makes up a reader's home may be cached.
+// cachesHome reports whether the data of a reader's home timeline may be cached.
 func (s *Service) cachesHome(ctx context.Context, reader string) bool {
 	slot := schema.User(reader).Slot
 	return s.current(ctx, slot) || s.caches.homes.Subscribed(ctx, slot)
 }
 
-// pushed returns the entries of a home timeline that fan-out wrote. The newest page is
-// read most, and is cached where this node is told of all changes to it.
+// pushed returns the entries of a home timeline that fan-out wrote. The newest page is read most
+// often, and is cached if this node is notified of all changes to it.
 func (s *Service) pushed(ctx context.Context, reader, after string, older bool, limit int) ([]string, error) {
 	cached := after == "" && older && s.cachesHome(ctx, reader)
 	if !cached {

@@ -14,14 +14,14 @@ import (
 	"grapevine/store"
 )
 
-// Bounds of what is merged when a timeline is read.
+// Limits on merging when a timeline is read.
 const (
-	// maxMerged bounds the authors merged into a home timeline. If a reader follows more
-	// authors with that many followers, those with the oldest accounts are merged.
+	// maxMerged is the maximum number of authors merged into a home timeline. If a reader follows
+	// more high-follower authors, those with the oldest accounts are merged.
 	maxMerged = 1000
 	// headPosts is how many of an author's newest posts are cached.
 	headPosts = 128
-	// flight bounds the authors that one page reads concurrently.
+	// maxConcurrent is the maximum number of authors that one page reads concurrently.
 	flight = 16
 )
 
@@ -69,8 +69,8 @@ func (s *Service) withTags(ctx context.Context, who social.Identity, ids []strin
 	return merge(append(lists, ids), older, limit), nil
 }
 
-// tagMark begins a hashtag where it takes the place of an author: its posts are read, cached and
-// merged in the same way.
+// tagMark is the prefix of a hashtag that is used in place of an author. Its posts are read, cached
+// and merged in the same way.
 const tagMark = "#"
 
 // postsOf selects the posts of an author or a hashtag.
@@ -158,7 +158,8 @@ func (s *Service) byAuthors(ctx context.Context, authors []string, after string,
 // newestOf selects the posts of an author or a hashtag that are cached.
 func newestOf(source string) store.Range { return postsOf(source, "", true, headPosts) }
 
-// headVersion returns the version of an author's newest posts, and whether this node learns of their changes.
+// headVersion returns the version of an author's newest posts, and whether this node receives their
+// changes.
 func (s *Service) headVersion(ctx context.Context, author string) (version uint64, tracked bool) {
 	newest := newestOf(author)
 	return cache.Track(ctx, s.current, s.subscriptions, newest.Slot, newest.Family)
@@ -171,8 +172,8 @@ func (s *Service) known(ctx context.Context, author string) (head, bool) {
 	return h.head, ok && tracked && h.version == version
 }
 
-// byAuthor reads posts of an author. If learn is set, it first reads the newest ones and
-// caches them for all readers, provided that this node learns of their changes.
+// byAuthor reads an author's posts. If fillCache is set, it first reads the newest ones and caches
+// them for all readers, provided that this node receives their changes.
 func (s *Service) byAuthor(ctx context.Context, author string, learn bool, after string, older bool, limit int) ([]string, error) {
 	drops := s.caches.authors.Drops(author)
 	if version, tracked := s.headVersion(ctx, author); learn && tracked {

@@ -40,9 +40,9 @@ func newestFirst(ids []string) []string {
 	return slices.Compact(ids)
 }
 
-// TestAHomeIsTheUnionOfWhatWasWrittenAndWhatIsMerged compares pages of all sizes, in both
-// directions, with the union of all posts. The authors have few or many posts, and some
-// posts are both written and merged.
+// TestHomeIsUnionOfPushedAndMergedPosts compares pages of all sizes, in both directions, with the
+// union of all posts. The authors have few or many posts, and some posts are both pushed and
+// merged.
 func TestAHomeIsTheUnionOfWhatWasWrittenAndWhatIsMerged(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {

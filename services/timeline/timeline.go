@@ -1,9 +1,8 @@
-// Package timeline makes the pages of posts by many authors: home timelines, mentions,
-// the posts of a list's members, the posts with a hashtag, and all public posts. Each is
-// a list of references, newest first, which services/posts turns into posts. Fan-out
-// writes the entries of home timelines, except for posts by authors with very many
-// followers. Those are merged in from the authors' own lists when a home timeline is
-// read, as are the posts of a list's members.
+// Package timeline builds pages of posts by many authors: home timelines, mentions, the posts of a
+// list's members, the posts with a hashtag, and all public posts. Each is a list of references,
+// newest first, which services/posts turns into posts. Fan-out writes the entries of home
+// timelines, except for posts by authors with very many followers. Those are merged in from the
+// authors' own lists when a home timeline is read, as are the posts of a list's members.
 package timeline
 
 import (
@@ -26,7 +25,7 @@ type Posts interface {
 	// Select returns posts in a slice as long as ids. It returns nil for a post
 	// that does not exist, that the viewer may not see, or that the filter excludes.
 	Select(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]*social.Post, error)
-	// FollowedTags returns the hashtags that who follows.
+	// FollowedTags returns the hashtags that the user follows.
 	FollowedTags(ctx context.Context, who social.Identity) ([]string, error)
 }
 
@@ -40,12 +39,12 @@ type Config struct {
 	Current func(ctx context.Context, slot store.Slot) bool
 	// Subscriptions, which may be nil, lets homes and authors in other slots be cached too.
 	Subscriptions store.Subscriptions
-	// CacheBytes bounds each of the caches, of the newest home entries and of the
-	// newest posts of authors that are merged. 0 means 16 MiB.
+	// CacheBytes is the maximum size of each cache: of the newest home entries, and of the newest
+	// posts of merged authors. 0 means 16 MiB.
 	CacheBytes uint64
 }
 
-// Service makes timelines. It is safe for concurrent use.
+// Service builds timelines. It is safe for concurrent use.
 type Service struct {
 	rows          store.Rows
 	posts         Posts
@@ -56,7 +55,7 @@ type Service struct {
 
 const defaultCache = 16 << 20
 
-// New returns the service. It fails only when a bound in cfg is out of range.
+// New returns the service. It fails only if a limit in cfg is out of range.
 func New(cfg Config) (*Service, error) {
 	if cfg.Current == nil {
 		cfg.Current = func(context.Context, store.Slot) bool { return false }
@@ -152,7 +151,7 @@ func (s *Service) Public(ctx context.Context, viewer social.Identity, f social.P
 			return nil, fmt.Errorf("read public posts: %w", err)
 		}
 		if coverage.Asked == 0 || c.Answered < coverage.Answered {
-			coverage = c // the worst of the page's scans
+			coverage = c // the lowest coverage among the page's scans
 		}
 		ids := make([]string, len(entries))
 		for i, e := range entries {

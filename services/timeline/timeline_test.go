@@ -210,8 +210,8 @@ func TestTheNewestPageIsServedFromMemoryUntilHomeChanges(t *testing.T) {
 	}
 }
 
-// TestPagesGoBothWays walks down, and up again by prev. It must see the same pages, with
-// posts made in between at the top.
+// TestPagesGoBothWays pages forward, and then back using prev. It must see the same pages, with
+// posts created in between at the top.
 func TestPagesGoBothWays(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -263,7 +263,7 @@ func TestPagesGoBothWays(t *testing.T) {
 func TestAPageIsBoundedByTimesInEitherDirection(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	var want []string // of the times 1020 to 1039
+	var want []string // posts with the times 1020 to 1039
 	for i := range 60 {
 		id := social.NewID(uint16(i*1000), time.UnixMilli(int64(1000+i)))
 		f.put(t, schema.Home(f.reader.User, id))

@@ -22,7 +22,7 @@ func (l limited) Ask(ctx context.Context, node string, request []byte) ([]byte, 
 	return l.world.Ask(ctx, node, request)
 }
 
-// Trends ask for this many tags by name when ten nodes have each sent different ones.
+// This many tags are requested by name when ten nodes have each returned different ones.
 func TestFiveThousandOfTheLongestTagsAreCountedByName(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
 		var names []string
@@ -31,7 +31,7 @@ func TestFiveThousandOfTheLongestTagsAreCountedByName(t *testing.T) {
 		}
 		w.post(0, 0, "#"+names[0])
 		w.post(1, 0, "#"+names[4999])
-		time.Sleep(5 * time.Second) // virtual: longer than the counter rests
+		time.Sleep(5 * time.Second) // virtual time: longer than the counter's pause
 		all, err := trends.New(limited{w}).Histories(t.Context(), names)
 		if err != nil || all[0][0].Posts != 1 || all[4999][0].Posts != 1 {
 			t.Errorf("first %v, last %v: %v", all[0], all[4999], err)

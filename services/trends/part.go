@@ -9,11 +9,11 @@ type use struct {
 	hour   int64
 }
 
-// count says how much a tag is used.
+// count holds the usage of a tag.
 type count struct {
-	posts   int // of the window
-	authors int // of the window
-	usual   int // authors of each day of the baseline, summed over its days
+	posts   int // in the window
+	authors int // in the window
+	usual   int // sum of the daily author counts over the baseline
 	days    history
 }
 
@@ -31,15 +31,15 @@ func (n count) plus(m count) count {
 	return count{n.posts + m.posts, n.authors + m.authors, n.usual + m.usual, n.days.plus(m.days)}
 }
 
-// recount is the maximum age of counts while posts change.
+// maxCountAge is the maximum age of counts while posts change.
 const recount = time.Second
 
-// part is the posts of one partition.
+// part holds the posts of one partition.
 type part struct {
 	uses  map[string]use // by the post's id
-	first int64          // no use is of an earlier hour
+	first int64          // lower bound on the hours of the uses
 
-	// counts are computed from uses at a time; changed says that uses changed since.
+	// counts is computed from uses at some time; changed is set if uses has changed since.
 	counts  map[string]count
 	at      time.Time
 	changed bool
@@ -67,7 +67,7 @@ func (p *part) remove(id string) int {
 	return 1
 }
 
-// forget removes the posts from before an hour, and returns how many there were.
+// removeBefore removes the posts from before an hour, and returns how many there were.
 func (p *part) forget(from int64) int {
 	if len(p.uses) == 0 || p.first >= from {
 		return 0
@@ -83,7 +83,7 @@ func (p *part) forget(from int64) int {
 	return before - len(p.uses)
 }
 
-// count returns the count of each tag, at most recount old. Callers must not change it.
+// count returns the count of each tag, at most maxCountAge old. Callers must not modify it.
 func (p *part) count(now time.Time) map[string]count {
 	if p.counts != nil && hour(p.at) == hour(now) && (!p.changed || now.Sub(p.at) < recount) {
 		return p.counts
@@ -94,7 +94,7 @@ func (p *part) count(now time.Time) map[string]count {
 	}
 	seen, counts := map[writer]bool{}, map[string]count{}
 	for _, u := range p.uses {
-		day := max(0, hour(now)-u.hour) / 24 // 0 is the window; clocks differ
+		day := max(0, hour(now)-u.hour) / 24 // 0 is the window; max allows for clock skew
 		for _, tag := range u.tags {
 			n := counts[tag]
 			daily := &n.days[min(day, baselineDays)]

@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// maxTags bounds the tags of one answer.
+	// maxTags is the maximum number of tags in one answer.
 	maxTags = 500
-	// maxWanted bounds the tags that a node is asked for by name. It has room for the
+	// maxWanted is the maximum number of tags requested from a node by name. It is enough for the
 	// answers of several nodes.
 	maxWanted = 5000
-	// maxNamed bounds the names in one request. With the longest tags, the answer still fits into
-	// a message between nodes.
+	// maxNamed is the maximum number of names in one request. With the longest tags, the answer
+	// still fits into a message between nodes.
 	maxNamed = 2000
 )
 
@@ -36,8 +36,8 @@ type request struct {
 	Tags       []string          `cbor:"2,keyasint,omitempty"`
 }
 
-// answer holds a node's counts. Unanswered are the requested partitions that it does not
-// serve, or has not read yet. More says that tags were left out.
+// answer holds a node's counts. Unanswered lists the requested partitions that it does not serve,
+// or has not read yet. More is set if tags were omitted.
 type answer struct {
 	Unanswered []store.Partition `cbor:"1,keyasint,omitempty"`
 	Tags       []tagCount        `cbor:"2,keyasint,omitempty"`
@@ -65,8 +65,8 @@ var bounded = func() cbor.DecMode {
 	return mode
 }()
 
-// choose returns the counts of the named tags or, when there are none, of the tags that
-// trend most. More says that others were left out.
+// choose returns the counts of the named tags or, if there are none, of the top trending tags. more
+// is set if others were omitted.
 func choose(named []string, sum map[string]count, days int64) (chosen []tagCount, more bool) {
 	tag := func(name string) tagCount {
 		n := sum[name]
@@ -119,7 +119,7 @@ func compare(a, b social.TrendingTag) int {
 	return cmp.Or(cmp.Compare(b.Score, a.Score), b.Authors-a.Authors, b.Posts-a.Posts, strings.Compare(a.Tag, b.Tag))
 }
 
-// verify refuses an answer that does not fit the request.
+// verify rejects an answer that does not match the request.
 func (a *answer) verify(r request) error {
 	if len(a.Tags) > max(maxTags, len(r.Tags)) {
 		return errors.New("the response exceeds the requested limits")
@@ -145,8 +145,8 @@ type Service struct{ nodes Nodes }
 // New returns the service.
 func New(nodes Nodes) *Service { return &Service{nodes} }
 
-// Tags returns up to limit tags that trend most, and how many partitions were counted. A
-// limit of 0 means social.DefaultTrends; one beyond social.MaxPage is Invalid.
+// Tags returns up to limit top trending tags, and how many partitions were counted. A limit of 0
+// means social.DefaultTrends; one above social.MaxPage is Invalid.
 func (s *Service) Tags(ctx context.Context, limit int) ([]social.TrendingTag, store.Coverage, error) {
 	if limit == 0 {
 		limit = social.DefaultTrends
@@ -177,7 +177,7 @@ func (s *Service) Tags(ctx context.Context, limit int) ([]social.TrendingTag, st
 	return out[:min(len(out), limit)], coverage, nil
 }
 
-// Histories returns the recent use of folded hashtags, in their order. Partitions that do not
+// Histories returns the recent usage of folded hashtags, in the given order. Partitions that do not
 // answer are not counted.
 func (s *Service) Histories(ctx context.Context, names []string) ([]social.TagHistory, error) {
 	all := make([]social.TagHistory, len(names))
@@ -212,7 +212,7 @@ func (s *Service) gather(ctx context.Context, named []string) (tags map[string]t
 	return tags, more, coverage, err
 }
 
-// askInParts is ask for any number of named tags.
+// askInParts is like ask, for any number of named tags.
 func (s *Service) askInParts(ctx context.Context, node string, r request) (answer, error) {
 	if len(r.Tags) <= maxNamed {
 		return s.ask(ctx, node, r)

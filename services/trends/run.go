@@ -14,8 +14,8 @@ import (
 
 const (
 	readChunk  = 1000                   // changes, or posts, read at once
-	pause      = 100 * time.Millisecond // to let changes gather
-	idleFactor = 2                      // pauses are this many times as long as the work: under load the counts lag
+	pause      = 100 * time.Millisecond // lets changes accumulate
+	idleFactor = 2                      // ratio of pause time to work time, so the counts lag under load
 )
 
 // Run counts until ctx ends. Posts changed before the cursor are read with their
@@ -27,7 +27,7 @@ func (c *Counter) Run(ctx context.Context) {
 	}).Run(ctx)
 }
 
-// take counts the next changes of the log.
+// handleChanges counts the next changes of the log.
 func (c *Counter) take(ctx context.Context, changes []store.Change) error {
 	changed := make([]store.Key, 0, len(changes))
 	for _, change := range changes {
@@ -41,8 +41,8 @@ func (c *Counter) take(ctx context.Context, changes []store.Change) error {
 			case c.cfg.Serves(change.Partition):
 				changed = append(changed, k)
 			default:
-				// This node may have a newer post than the owners that a read would ask.
-				// The partition is read again when it is served again.
+				// This node may have a newer post than the owners that a read would go to. The
+				// partition is reread when it is served again.
 				c.drop(change.Partition)
 			}
 		}
@@ -85,8 +85,8 @@ func (c *Counter) drop(id store.Partition) {
 	}
 }
 
-// tend starts to count partitions that this node has begun to serve, drops those that it
-// no longer serves, and drops old posts.
+// maintain starts to count partitions that this node has begun to serve, drops those that it no
+// longer serves, and drops old posts.
 func (c *Counter) tend(ctx context.Context) error {
 	var wanted []store.Partition
 	for i := range c.cfg.Partitions() {
@@ -132,7 +132,7 @@ func (c *Counter) build(ctx context.Context, wanted []store.Partition) error {
 	return nil
 }
 
-// readBack fills parts, and returns the first hour from which they have all posts.
+// readBack fills parts, and returns the first hour for which they have all posts.
 func (c *Counter) readBack(ctx context.Context, wanted []store.Partition, into map[store.Partition]*part) (from int64, size int, err error) {
 	from = hour(c.cfg.Now()) - allHours + 1
 	for before := ""; ctx.Err() == nil; {

@@ -44,7 +44,7 @@ const (
 	baselineDays = 6
 	allHours     = windowHours * (1 + baselineDays)
 
-	// DefaultMaxPosts bounds the posts that a node counts: about 30 MB.
+	// DefaultMaxPosts is the default limit on the posts that a node counts: about 30 MB.
 	DefaultMaxPosts = 100_000
 )
 
@@ -53,9 +53,9 @@ const (
 type CounterConfig struct {
 	Log  store.ChangeLog
 	Rows store.Rows
-	// Posts returns posts of some partitions, newest first, from this node's data: up to
-	// limit of those before a sort key, or the newest when that is empty. It fails with
-	// store.ErrUnavailable when the node does not serve one of the partitions.
+	// Posts returns up to limit posts of some partitions from this node's data, newest first,
+	// starting before a sort key, or at the newest post if that is empty. It fails with
+	// store.ErrUnavailable if the node does not serve one of the partitions.
 	Posts func(wanted []store.Partition, before string, limit int) ([]store.Entry, error)
 	// Partitions is the number of partitions.
 	Partitions func() int
@@ -64,17 +64,16 @@ type CounterConfig struct {
 	// Serves reports whether this node owns a partition and has caught up with it.
 	Serves func(store.Partition) bool
 	Now    func() time.Time
-	// MaxPosts bounds the posts with hashtags that are counted, over all partitions.
-	// Beyond it the oldest are dropped, which shortens the baseline. 0 means
-	// DefaultMaxPosts.
+	// MaxPosts is the maximum number of posts with hashtags that are counted, over all partitions.
+	// Beyond it the oldest are dropped, which shortens the baseline. 0 means DefaultMaxPosts.
 	MaxPosts int
 	Logger   *slog.Logger          // nil means none
 	Metrics  prometheus.Registerer // nil means none
 }
 
-// Counter counts the hashtags of the partitions that this node serves, in memory. It
-// counts rows in their current state, so that after an edit, a removal or a change that
-// is read twice the counts are those of a fresh start.
+// Counter counts the hashtags of the partitions that this node serves, in memory. It counts rows in
+// their current state, so after an edit, a removal or a change that is read twice, the counts equal
+// those of a full recount.
 type Counter struct {
 	cfg CounterConfig
 
@@ -84,7 +83,7 @@ type Counter struct {
 	from  int64                     // the first hour that is kept
 }
 
-// NewCounter returns a counter, which answers for no partition before Run.
+// NewCounter returns a Counter. It serves no partition before Run is called.
 func NewCounter(cfg CounterConfig) *Counter {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -107,14 +106,14 @@ func (c *Counter) posts() int {
 	return c.size
 }
 
-// hour returns the hour since 1970 of a time.
+// hour converts a time to hours since the Unix epoch.
 func hour(at time.Time) int64 { return at.Unix() / 3600 }
 
-// set updates the count of a post to what read has found, if its partition was read.
+// set updates a post's contribution from the result of read, if its partition has been read.
 func (c *Counter) set(k store.Key, uses map[string]use) {
 	p := c.parts[c.cfg.PartitionOf(k.Slot)]
 	if p == nil {
-		return // tend reads the whole partition once it is served here
+		return // maintain reads the whole partition once it is served here
 	}
 	if use, counts := uses[k.Sort]; counts && use.hour >= c.from {
 		c.size += p.put(k.Sort, use)
@@ -123,8 +122,8 @@ func (c *Counter) set(k store.Key, uses map[string]use) {
 	}
 }
 
-// read returns what posts count for, by id. Only posts with hashtags that everybody sees and that
-// were written here count, not reposts or imported ones.
+// read returns the contributions of posts, by id. Only posts that have hashtags, are visible to
+// everyone and were written here count; reposts and imported posts do not.
 func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]use, error) {
 	var posts []social.Post
 	for _, e := range entries {
@@ -151,7 +150,7 @@ func (c *Counter) read(ctx context.Context, entries []store.Entry) (map[string]u
 	return uses, nil
 }
 
-// age drops posts from before the baseline, and the oldest of those beyond MaxPosts.
+// prune drops posts from before the baseline, and the oldest posts beyond MaxPosts.
 func (c *Counter) age() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +168,7 @@ func (c *Counter) forget() {
 	}
 }
 
-// Answer answers an encoded request from a node.
+// Answer handles an encoded request from a node.
 func (c *Counter) Answer(_ context.Context, encoded []byte) ([]byte, error) {
 	var r request
 	if err := bounded.Unmarshal(encoded, &r); err != nil {

@@ -17,8 +17,8 @@ import (
 	"grapevine/store"
 )
 
-// world is two nodes that answer for the trends together. Each owns half of the
-// partitions, unless a test moves them.
+// world is two nodes that serve trends together. Each owns half of the partitions, unless a test
+// moves them.
 type world struct {
 	*trends.Service
 	t     *testing.T
@@ -112,7 +112,7 @@ func (w *world) now() time.Time {
 	return time.Now().Add(w.ahead)
 }
 
-// author is the nth account. Neighbours lie in different partitions.
+// author returns the nth account. Consecutive accounts are in different partitions.
 func author(n int) string {
 	return social.DerivedID(uint16(n%servicetest.Partitions)<<12, time.Unix(0, 0), fmt.Sprint(n))
 }
@@ -139,7 +139,7 @@ func (w *world) write(ms ...store.Mutation) {
 // trending returns the trends as "tag posts authors usual", once everything is counted.
 func (w *world) trending(answered int) string {
 	w.t.Helper()
-	time.Sleep(5 * time.Second) // virtual: longer than the counter rests
+	time.Sleep(5 * time.Second) // virtual time: longer than the counter's pause
 	tags, coverage, err := w.Tags(w.t.Context(), 0)
 	if err != nil || coverage != (store.Coverage{Asked: servicetest.Partitions, Answered: answered}) {
 		w.t.Fatalf("coverage %+v: %v", coverage, err)
@@ -252,7 +252,7 @@ func hashtags(author, from, n int) string {
 
 func TestTagsBeyondWhatOneAnswerHoldsAreStillCountedWhole(t *testing.T) {
 	simulate(t, 0, func(t *testing.T, w *world) {
-		for n := range 8 { // each node has more tags than it answers with
+		for n := range 8 { // each node has more tags than fit into an answer
 			for i := range 5 {
 				w.post(n, 0, hashtags(n, 32*i, 32))
 			}
@@ -270,7 +270,7 @@ func TestTagsBeyondWhatOneAnswerHoldsAreStillCountedWhole(t *testing.T) {
 func TestTheOldestPostsGoWhenThereAreTooMany(t *testing.T) {
 	simulate(t, 20, func(t *testing.T, w *world) {
 		for d := range 7 {
-			for n := range 6 + d/3 { // more were there earlier
+			for n := range 6 + d/3 { // earlier days had more
 				w.post(2*n, time.Duration(d)*day+2*time.Hour, "#grape") // all on one node
 			}
 		}

@@ -17,17 +17,17 @@ import (
 	"grapevine/store"
 )
 
-// A code is sent by mail, or given out by a moderator. It has the id of an account, its purpose, when
-// it expires, and a signature of these and of the credentials that it is to change. So making one
-// writes nothing, any node checks it, and it ends when it is used.
+// A code is sent by mail, or issued by a moderator. It contains an account id, its purpose, its
+// expiry, and a signature over these and the credentials that it changes. So creating one writes
+// nothing, any node can verify it, and using it invalidates it.
 
-// purpose is what a code does.
+// purpose is the operation that a code authorizes.
 type purpose byte
 
 const (
-	confirming purpose = iota + 1 // an e-mail address
-	resetting                     // the password
-	unlocking                     // the password, and the second factor ends
+	confirming purpose = iota + 1 // confirms an e-mail address
+	resetting                     // resets the password
+	unlocking                     // resets the password and removes the second factor
 )
 
 // The parts of a code, in bytes.
@@ -51,14 +51,14 @@ func (s *Service) signature(signed []byte, a account) []byte {
 	if purpose(signed[codeUser]) == confirming {
 		mac.Write([]byte(a.NewEmail))
 	} else {
-		mac.Write([]byte(a.user.Role)) // who gave the code out may not be above the account any more
+		mac.Write([]byte(a.user.Role)) // after a role change, the issuer may no longer outrank the account
 	}
 	return mac.Sum(nil)[:codeSignature]
 }
 
 var errNoCode = &social.Error{Kind: social.NotFound, Field: "code", Detail: "is invalid, used or expired; request a new one"}
 
-// openCode returns the account and the purpose of a code that is good.
+// openCode verifies a code and returns its account and purpose.
 func (s *Service) openCode(ctx context.Context, code string) (account, purpose, error) {
 	b, err := codeDigits.DecodeString(typed(code))
 	if err != nil || len(b) != codeSigned+codeSignature || s.now().Unix() >= int64(binary.BigEndian.Uint32(b[codeUser+1:])) {
@@ -71,20 +71,20 @@ func (s *Service) openCode(ctx context.Context, code string) (account, purpose, 
 	return a, purpose(b[codeUser]), err
 }
 
-// typed returns a code without what people add or change when they type it.
+// normalizeCode undoes the changes that people make when they type a code.
 func typed(code string) string {
 	return strings.ToUpper(strings.Join(strings.Fields(strings.ReplaceAll(social.FoldName(code), "-", " ")), ""))
 }
 
-// spending returns a write that fails with store.ErrExists if a secret was used before. At is a time
-// that is the same for each use of it.
+// useOnce returns a write that fails with store.ErrExists if a secret was used before. at must be
+// the same for each use of the secret.
 func (s *Service) spending(ctx context.Context, user string, at time.Time, secret string) (store.Write, error) {
 	ms, err := s.revocation(ctx, user, social.DerivedID(0, at, secret))
 	ms[0].If = store.IfAbsent
 	return store.Write{Serial: true, Mutations: ms}, err
 }
 
-// Security tells who, whom ref must name, how the account is protected.
+// Security returns the security settings of the authenticated user, whom ref must name.
 func (s *Service) Security(ctx context.Context, who social.Identity, ref string) (social.Security, error) {
 	a, err := s.ownAccount(ctx, who, ref)
 	if err != nil {
@@ -94,7 +94,8 @@ func (s *Service) Security(ctx context.Context, who social.Identity, ref string)
 	return social.Security{Email: a.Email, Unconfirmed: a.NewEmail, TwoFactor: a.Factor != "", RecoveryCodes: codes}, err
 }
 
-// secure changes fields of a user's credential, and further rows, at all owners in reach.
+// updateCredential changes fields of a user's credential, and further rows, on all reachable
+// owners.
 func (s *Service) secure(ctx context.Context, user string, further []store.Mutation, fields ...store.FieldValue) error {
 	w := store.Write{Serial: true, Mutations: append(further, schema.Set(schema.Credential(user), fields...))}
 	if err := schema.WriteEverywhere(ctx, s.rows, w); err != nil {

@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// SetPassword replaces the password of who's account, which ref must name, and ends all
-// its sessions. It fails with Forbidden, for the field current_password, if current is
+// SetPassword replaces the password of the authenticated user, whom ref must name, and ends all of
+// the account's sessions. It fails with Forbidden, for the field current_password, if current is
 // wrong.
 func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, current, next string) error {
 	if err := validatePassword("new_password", next); err != nil {
@@ -26,8 +26,8 @@ func (s *Service) SetPassword(ctx context.Context, who social.Identity, ref, cur
 	return s.renew(ctx, who.User, store.FieldValue{ID: schema.FieldHash, Value: []byte(phc)})
 }
 
-// rehash replaces the hash with which an account was imported. Like Reset, it uses that hash up, so
-// it cannot overwrite a password that was set meanwhile.
+// rehash replaces the hash with which an account was imported. Like Reset, it marks that hash as
+// used, so it cannot overwrite a password that was set in the meantime.
 func (s *Service) rehash(ctx context.Context, a account, password string) error {
 	ctx, cancel := context.WithTimeout(ctx, noteTime)
 	defer cancel()
@@ -42,7 +42,7 @@ func (s *Service) rehash(ctx context.Context, a account, password string) error 
 	return s.secure(ctx, a.user.ID, w.Mutations, schema.Text(schema.FieldHash, phc))
 }
 
-// LogOutEverywhere ends all sessions of who.
+// LogOutEverywhere ends all of the user's sessions.
 func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity) error {
 	if who.Anonymous() {
 		return errNoSession
@@ -50,8 +50,7 @@ func (s *Service) LogOutEverywhere(ctx context.Context, who social.Identity) err
 	return s.renew(ctx, who.User)
 }
 
-// renew starts a new generation of tokens, and writes further fields of the credential
-// with it.
+// newGeneration starts a new generation of tokens, and writes further credential fields with it.
 func (s *Service) renew(ctx context.Context, user string, fields ...store.FieldValue) error {
 	err := s.endTokens(ctx, user, store.Write{Mutations: []store.Mutation{schema.NextGeneration(user, s.now(), fields...)}})
 	if err != nil {
@@ -60,8 +59,8 @@ func (s *Service) renew(ctx context.Context, user string, fields ...store.FieldV
 	return nil
 }
 
-// latest asks a majority for an account, so that a password that was changed through another node a
-// moment ago no longer works. If no majority can be reached, an ordinary read decides.
+// latest reads an account from a quorum, so that a password that was just changed through another
+// node no longer works. If no quorum is reachable, it falls back to an ordinary read.
 func (s *Service) latest(ctx context.Context, user string) (account, error) {
 	rows, err := schema.Surely(ctx, s.rows, schema.User(user), schema.Credential(user))
 	if err != nil {
@@ -70,7 +69,7 @@ func (s *Service) latest(ctx context.Context, user string) (account, error) {
 	return accountOf(user, rows)
 }
 
-// ownAccount returns the account of who, which ref must name.
+// ownAccount returns the account of the authenticated user, whom ref must name.
 func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref string) (account, error) {
 	if _, err := s.own(ctx, who, ref); err != nil {
 		return account{}, err
@@ -78,8 +77,8 @@ func (s *Service) ownAccount(ctx context.Context, who social.Identity, ref strin
 	return s.latest(ctx, who.User)
 }
 
-// proven is ownAccount for what a token alone may not do. It fails with Forbidden, for a field, if
-// the password is wrong.
+// reauthenticate is like ownAccount, for operations that also require the password. It fails with
+// Forbidden, for the given field, if the password is wrong.
 func (s *Service) proven(ctx context.Context, who social.Identity, ref, field, password string) (account, error) {
 	a, err := s.ownAccount(ctx, who, ref)
 	if err != nil {
@@ -92,7 +91,7 @@ func (s *Service) proven(ctx context.Context, who social.Identity, ref, field, p
 	return a, err
 }
 
-// hasPassword reports whether a password is that of an account.
+// hasPassword reports whether password is the account's password.
 func (s *Service) hasPassword(ctx context.Context, a account, password string) (bool, error) {
 	return s.guess(ctx, a.user.ID, password, a.PHC)
 }

@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	period        = 30 * time.Second // of the codes of an authenticator
+	period        = 30 * time.Second // lifetime of an authenticator's code
 	recoveryCodes = 10
 	qrPixels      = 256
 )
 
-// Enrol returns a secret for the authenticator of who, whom ref must name. It counts once
-// EnableTwoFactor has seen a code of it.
+// Enrol returns an authenticator secret for the authenticated user, whom ref must name. It takes
+// effect once EnableTwoFactor has verified a code for it.
 func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password string) (social.Enrolment, error) {
 	a, err := s.proven(ctx, who, ref, "password", password)
 	if err != nil {
@@ -48,8 +48,9 @@ func (s *Service) Enrol(ctx context.Context, who social.Identity, ref, password 
 		s.secure(ctx, who.User, nil, schema.Text(schema.FieldNewFactor, key.Secret()))
 }
 
-// EnableTwoFactor makes log-ins need a code for the secret of Enrol, given one. It returns recovery
-// codes, each of which stands in for a code once. Earlier ones end.
+// EnableTwoFactor verifies a code for the secret from Enrol, and then requires such a code at
+// login. It returns recovery codes, each of which can replace a code once. Earlier recovery codes
+// are invalidated.
 func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref, code string) ([]string, error) {
 	a, err := s.ownAccount(ctx, who, ref)
 	if err != nil {
@@ -90,7 +91,7 @@ func (s *Service) EnableTwoFactor(ctx context.Context, who social.Identity, ref,
 
 var errNotShown = &social.Error{Kind: social.Forbidden, Field: "code", Detail: "does not match the authenticator app; check the clock on its device"}
 
-// DisableTwoFactor makes the password enough again.
+// DisableTwoFactor turns off two-factor login.
 func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref, password string) error {
 	if _, err := s.proven(ctx, who, ref, "password", password); err != nil {
 		return err
@@ -102,12 +103,13 @@ func (s *Service) DisableTwoFactor(ctx context.Context, who social.Identity, ref
 	return s.secure(ctx, who.User, ms, schema.Text(schema.FieldFactor, ""), schema.Text(schema.FieldNewFactor, ""))
 }
 
-// recoveryRows selects a user's recovery codes. Each side of a split may have made a set.
+// recoveryRows selects a user's recovery codes. Each side of a network split may have created a
+// set.
 func recoveryRows(user string) store.Range {
 	return schema.Of(schema.FamilyRecoveryCode, user, "", false, 10*recoveryCodes)
 }
 
-// endedCodes returns the removals of a user's recovery codes.
+// recoveryRemovals returns the mutations that remove a user's recovery codes.
 func (s *Service) endedCodes(ctx context.Context, user string) (ms []store.Mutation, _ error) {
 	entries, err := s.rows.Scan(ctx, recoveryRows(user))
 	if err != nil {
@@ -119,7 +121,7 @@ func (s *Service) endedCodes(ctx context.Context, user string) (ms []store.Mutat
 	return ms, nil
 }
 
-// shownAt returns the period in which an authenticator shows a code: this one, or one beside it.
+// matchPeriod returns the period for which a code is valid: the current one or an adjacent one.
 func (s *Service) shownAt(secret, code string) (time.Time, bool) {
 	for _, off := range []time.Duration{0, -period, period} {
 		at := s.now().Truncate(period).Add(off)
@@ -130,8 +132,8 @@ func (s *Service) shownAt(secret, code string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// second checks and uses up the second factor of an account that has one. The caller has checked
-// the password, so nobody without it can use up the owner's attempts.
+// checkSecondFactor verifies and consumes a second-factor code, if the account needs one. The
+// caller has checked the password, so nobody without it can use up the owner's attempts.
 func (s *Service) second(ctx context.Context, a account, code string) (err error) {
 	if a.Factor == "" {
 		return nil
@@ -154,9 +156,8 @@ func (s *Service) second(ctx context.Context, a account, code string) (err error
 	return err
 }
 
-// usingCode returns the write that uses up a code. Its conditions fail unless that is a recovery
-// code of the user, or a code of the authenticator that is newer than all that were accepted
-// (RFC 6238, 5.2).
+// consumeCode returns the write that consumes a code. Its conditions fail unless the code is one of
+// the user's recovery codes, or an authenticator code newer than all accepted ones (RFC 6238, 5.2).
 func (s *Service) usingCode(ctx context.Context, user, code string) (store.Write, error) {
 	a, err := s.latest(ctx, user)
 	if err != nil {
@@ -166,7 +167,7 @@ func (s *Service) usingCode(ctx context.Context, user, code string) (store.Write
 	if !ok || a.Factor == "" || !step.After(a.FactorUsed) {
 		return store.Write{Serial: true, Mutations: []store.Mutation{{Key: schema.RecoveryCode(user, typed(code)), Op: store.Remove, If: store.IfExists}}}, nil
 	}
-	w, err := s.spending(ctx, user, step, a.Factor) // of parallel requests with the code, one succeeds
+	w, err := s.spending(ctx, user, step, a.Factor) // only one of concurrent requests with the code succeeds
 	w.Mutations = append(w.Mutations, schema.Set(schema.Credential(user), schema.Time(schema.FieldFactorUsed, step)))
 	return w, err
 }

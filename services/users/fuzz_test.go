@@ -10,7 +10,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Every text that opens is a token that was issued.
+// Only issued tokens can be decrypted.
 func FuzzOpenToken(f *testing.F) {
 	key, err := tokenKey([32]byte{1})
 	if err != nil {
@@ -18,7 +18,7 @@ func FuzzOpenToken(f *testing.F) {
 	}
 	expires := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	who := social.Identity{User: "01ARZ3NDEKTSV4RRFFQ69G5FAV", TokenID: "token", Expires: expires}
-	issued := []string{issue(key, who)} // others in each process, so they are no seeds
+	issued := []string{issue(key, who)} // they differ in each process, so they cannot be seeds
 	who.Generation = "second"
 	issued = append(issued, issue(key, who))
 	f.Add(0, "")

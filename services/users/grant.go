@@ -17,7 +17,8 @@ import (
 // expire. Revocations are dropped after a while, so the token is valid only while the grant's row
 // exists.
 
-// maxGrants bounds the grants of an account. A script that logs in at every run makes many.
+// maxGrants is the maximum number of grants per account. A script that logs in on every run creates
+// many.
 const maxGrants = 500
 
 // never is the expiry of a token that lasts until it is revoked.
@@ -26,8 +27,8 @@ var never = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 // ErrGranted is returned by Grant for an id that was used before.
 var ErrGranted = errors.New("users: a token with this id was issued before")
 
-// CheckPassword is the first half of a log-in, for a front that asks for the second factor in a step
-// of its own. It applies the rules of LogIn, and returns the account with the generation of its
+// CheckPassword is the first half of a login, for a front end that asks for the second factor in a
+// separate step. It applies the rules of LogIn, and returns the account with the generation of its
 // tokens. The caller must then call CheckCode.
 func (s *Service) CheckPassword(ctx context.Context, name, password string) (social.Identity, error) {
 	a, err := s.admitted(ctx, name, password)
@@ -37,8 +38,8 @@ func (s *Service) CheckPassword(ctx context.Context, name, password string) (soc
 	return social.Identity{User: a.user.ID, Generation: a.Generation}, nil
 }
 
-// CheckCode checks and uses up a code of the second factor, if the account that CheckPassword
-// returned has one. For a missing or wrong code the error is Unauthenticated, with the field code.
+// CheckCode verifies and consumes a second-factor code, if the account that CheckPassword returned
+// needs one. For a missing or wrong code the error is Unauthenticated, with the field code.
 func (s *Service) CheckCode(ctx context.Context, who social.Identity, code string) error {
 	a, err := s.unchanged(ctx, who)
 	if err != nil {
@@ -47,7 +48,7 @@ func (s *Service) CheckCode(ctx context.Context, who social.Identity, code strin
 	return s.second(ctx, a, code)
 }
 
-// unchanged returns who's account, unless its tokens were ended since who logged in.
+// unchanged returns the user's account, unless its tokens were revoked since the user logged in.
 func (s *Service) unchanged(ctx context.Context, who social.Identity) (account, error) {
 	a, err := s.latest(ctx, who.User)
 	if social.KindOf(err) == social.NotFound || err == nil && (a.Generation != who.Generation || a.user.Standing == social.Suspended) {
@@ -67,7 +68,7 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 	if err != nil {
 		return "", err
 	}
-	// The coordinator may be new, and lack what its predecessor wrote last.
+	// The coordinator may be new, and lack its predecessor's latest writes.
 	spent, err := schema.Surely(ctx, s.rows, w.Mutations[0].Key)
 	if err != nil {
 		return "", fmt.Errorf("read used codes: %w", err)
@@ -92,8 +93,8 @@ func (s *Service) Grant(ctx context.Context, who social.Identity, app social.Aut
 	return issue(s.key, who), nil
 }
 
-// surplusGrants returns the removals of grants of earlier generations. If there is no room for
-// another grant, it also ends the oldest: one of the same app, if there is any.
+// surplusGrants returns the removals of grants of earlier generations. If the account is at the
+// limit, it also revokes the oldest grant, preferring one of the same app.
 func (s *Service) surplusGrants(ctx context.Context, who social.Identity, app string) (ms []store.Mutation, _ error) {
 	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyGrant, who.User, "", false, maxGrants))
 	if err != nil {
@@ -113,8 +114,8 @@ func (s *Service) surplusGrants(ctx context.Context, who social.Identity, app st
 	return []store.Mutation{{Key: oldest, Op: store.Remove}, {Key: schema.Revoked(who.User, schema.Other(oldest)), Op: store.Put}}, nil
 }
 
-// Claims returns what a token says, without checking whether it is still valid. Ok is false if the
-// cluster did not issue it.
+// Claims returns the identity in a token, without checking whether it is still valid. ok is false
+// if the cluster did not issue it.
 func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 	t, err := s.opened(token)
 	if err != nil {
@@ -123,9 +124,9 @@ func (s *Service) Claims(token string) (who social.Identity, ok bool) {
 	return t.Identity, true
 }
 
-// CreateForApp is Create without a log-in: the caller grants access to the identity that it returns.
-// The e-mail address may be empty. Its owner can log in with it at once, and is sent a code that
-// confirms it.
+// CreateForApp is like Create, but does not log in: the caller grants access to the returned
+// identity. The e-mail address may be empty. Its owner can log in with it immediately, and is sent
+// a confirmation code.
 func (s *Service) CreateForApp(ctx context.Context, n social.NewUser, address string) (_ social.Identity, err error) {
 	if address != "" {
 		if address, err = addressOf(address); err != nil {

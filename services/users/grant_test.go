@@ -8,7 +8,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Releases without scopes have the same key, and would take the token for a log-in.
+// Releases without scopes have the same key, and would mistake the token for a login token.
 func TestAReleaseWithoutScopesCannotOpenTheTokenOfAnApp(t *testing.T) {
 	t.Parallel()
 	key := paseto.NewV4SymmetricKey()

@@ -11,13 +11,13 @@ import (
 	"grapevine/services/social"
 )
 
-// Guess is an attempt at a password, for the limits of one account or one client. Its encoding is
-// sent between nodes.
+// Guess is a password attempt, counted against the limits of one account or one client. Its
+// encoding is sent between nodes.
 type Guess struct {
-	// Account is the id of the account, or one that stands for an unknown name. If it is empty,
-	// the guess is for the limit of the client over all accounts.
+	// Account is the id of the account, or a placeholder id for an unknown name. If it is empty,
+	// the guess counts against the client's limit over all accounts.
 	Account string `cbor:"1,keyasint,omitempty"`
-	// Client is an id that stands for the client's address.
+	// Client is an id derived from the client's address.
 	Client string `cbor:"2,keyasint"`
 	// Wrong makes the guess count. Otherwise the limits are only checked.
 	Wrong bool `cbor:"3,keyasint,omitempty"`
@@ -63,17 +63,17 @@ func (c *GuessCounter) Count(g Guess) (wait time.Duration) {
 	return wait
 }
 
-// guessID returns an id that stands for a name without an account, or for a client's address.
+// guessID derives an id from a name without an account, or from a client's address.
 func guessID(kind, text string) string {
 	return social.DerivedID(social.NameSlot(text), time.UnixMilli(0), kind, text)
 }
 
-// guess reports whether a password matches a hash, unless too many were wrong for the account or
-// from the client. Every check of a password goes through it.
+// guess reports whether a password matches a hash, unless there were too many wrong attempts for
+// the account or from the client. Every password check goes through it.
 //
-// Only wrong passwords count, so that an app with many users behind one address is not limited.
-// The limits are therefore checked again after hashing: once parallel guesses have used them up,
-// the others are refused whether they were right or not.
+// Only wrong passwords count, so that an app with many users behind one address is not limited. The
+// limits are therefore checked again after hashing: once concurrent guesses have exhausted them,
+// the others are rejected whether they were right or not.
 func (s *Service) guess(ctx context.Context, account, password, phc string) (bool, error) {
 	if err := s.limitGuess(ctx, account, false); err != nil {
 		return false, err

@@ -13,9 +13,9 @@ import (
 	"grapevine/store"
 )
 
-// Imported returns the mutations that make an imported account, and its username as it is
-// compared. The claim to that is up to the caller, and comes first. Nobody can log in before
-// ImportedCredentials were written. The error is Invalid if an account cannot be like this.
+// Imported returns the mutations that create an imported account, and its normalized username. The
+// caller must claim that name first. Nobody can log in until ImportedCredentials have been written.
+// The error is Invalid if the account is not valid.
 func Imported(u social.User, now time.Time) (ms []store.Mutation, username string, err error) {
 	u.Username, _ = cutName(u.Username)
 	u.Bio = text.Lines(u.Bio)
@@ -45,9 +45,9 @@ func Imported(u social.User, now time.Time) (ms []store.Mutation, username strin
 	}, u.Username, nil
 }
 
-// ImportedCredentials returns the fields of the credential, and further rows, that give an imported
-// account the hash of a password and a confirmed e-mail address. Either may be empty. What the
-// credential has, or had, stays as it is. The error is Invalid if one of them cannot be used.
+// ImportedCredentials returns the credential fields and further rows that give an imported account
+// a password hash and a confirmed e-mail address. Either may be empty. Values that the credential
+// has, or once had, are not changed. The error is Invalid if one of them cannot be used.
 func ImportedCredentials(user string, credential crdt.Row, hash, address string) (fields []store.FieldValue, ms []store.Mutation, err error) {
 	if hash = strings.TrimSpace(hash); hash != "" {
 		if _, _, _, err := parsePHC(hash); err != nil && !isBcrypt(hash) {
@@ -70,8 +70,8 @@ func ImportedCredentials(user string, credential crdt.Row, hash, address string)
 	return fields, ms, nil
 }
 
-// Claim claims a username for an account that is about to be made, also after an earlier
-// attempt. The error is a Conflict if another account has the name.
+// Claim claims a username for an account that is about to be created. It also succeeds if an
+// earlier attempt made the claim. The error is Conflict if another account has the name.
 func (s *Service) Claim(ctx context.Context, username, user string) error {
 	if holder, err := s.claimant(ctx, username); err == nil && holder == user {
 		return nil

@@ -14,8 +14,8 @@ import (
 	"grapevine/store"
 )
 
-// limits are the limits on requests for e-mail, which each node keeps for itself: from one client, and
-// about one account or address.
+// limits holds this node's rate limits on requests for e-mail: per client, and per account or
+// address.
 type limits struct{ senders, recipients *ratelimit.Limiter }
 
 func newLimits() *limits {
@@ -33,14 +33,14 @@ func (s *Service) limitMail(ctx context.Context, about string) error {
 
 // A second-factor code has only six digits, so attempts are counted for the whole cluster.
 const (
-	freeAttempts = 5                // in a row, without a delay
+	freeAttempts = 5                // consecutive attempts without a delay
 	firstDelay   = 30 * time.Second // it doubles with each further attempt
 	longestDelay = time.Hour
 	keptAttempts = 16 // rows
 )
 
-// What a code is entered for. Each has its own count: enrolling needs only a token, and must not
-// use up the attempts to log in.
+// The purposes of a code attempt. Each has its own count, because enrolling needs only a token and
+// must not use up the login attempts.
 const (
 	forLogIn     = "login"
 	forEnrolment = "enrol"
@@ -54,12 +54,12 @@ func delayAfter(n int) time.Duration {
 	return min(firstDelay<<min(n-freeAttempts, 16), longestDelay)
 }
 
-// takeAttempt records an attempt at a code before it is checked, or fails with a ratelimit.Error.
+// takeAttempt records a code attempt before the code is checked, or fails with a ratelimit.Error.
 // It returns the mutations that reset the count, for the write that accepts the code.
 //
-// The n-th attempt in a row creates row n, on the condition that it is absent. One owner checks
-// such writes one after another, so requests to different nodes cannot share a number. Each side
-// of a network split counts for itself.
+// The n-th consecutive attempt creates row n, on the condition that it is absent. One owner checks
+// such writes serially, so requests to different nodes cannot share a number. Each side of a
+// network split counts separately.
 func (s *Service) takeAttempt(ctx context.Context, user, purpose string) (reset []store.Mutation, _ error) {
 	prefix := schema.CodeAttempts(user, purpose)
 	n, last, reset, err := s.attempts(ctx, prefix)

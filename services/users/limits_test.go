@@ -16,7 +16,7 @@ import (
 	"grapevine/services/social"
 )
 
-// waitOf returns the time after which an error says to try again, 0 if it is of no rate limit.
+// waitOf returns the retry delay of a rate limit error, and 0 for other errors.
 func waitOf(err error) time.Duration {
 	if limit, ok := errors.AsType[*ratelimit.Error](err); ok {
 		return limit.RetryAfter

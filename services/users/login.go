@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// maxLogIns bounds the log-ins of an account that are listed. Those that expire first
-	// make room for new ones; their tokens stay valid.
+	// maxLogIns is the maximum number of listed logins per account. Those that expire first are
+	// dropped to make room for new ones; their tokens stay valid.
 	maxLogIns = 100
-	// noteTime bounds the attempt to note a log-in.
+	// recordTimeout is the timeout for recording a login.
 	noteTime = 2 * time.Second
-	// sweep is how many of an account's revocations and log-ins are checked for those that
-	// are no longer needed when one is added.
+	// sweep is the number of an account's revocations and logins that are checked for obsolete ones
+	// when one is added.
 	sweep = 16
-	// revokedFor is how long a revocation is kept. Until a split heals, the other side may
-	// renew the log-in, so it must outlive more than the tokens that there were.
+	// revokedFor is how long a revocation is kept. Until a network split heals, the other side may
+	// renew the login, so the revocation must also outlive the renewed tokens.
 	revokedFor = 2 * tokenLife
 )
 
@@ -32,7 +32,7 @@ func validateDevice(name string) error {
 	return validateText("device", name, social.MaxDevice, unicode.IsControl)
 }
 
-// session issues the first token of a log-in.
+// session issues the first token of a login.
 func (s *Service) session(u social.User, generation string) (social.Session, social.Identity) {
 	now := s.now()
 	slot, _ := social.SlotOf(u.ID)
@@ -50,8 +50,8 @@ func noted(who social.Identity, device string) store.Mutation {
 	}
 }
 
-// note writes the row of a log-in, and removes those of log-ins that have ended. A failure
-// does not matter: the token is good without, and the next renewal writes the row.
+// recordLogin writes a login's row, and removes the rows of logins that have ended. Errors are
+// ignored: the token is valid without the row, and the next renewal writes it.
 func (s *Service) note(ctx context.Context, who social.Identity, device string) {
 	ms := []store.Mutation{noted(who, device)}
 	ctx, cancel := context.WithTimeout(ctx, noteTime)
@@ -64,8 +64,8 @@ func (s *Service) note(ctx context.Context, who social.Identity, device string) 
 	_, _ = s.rows.Write(ctx, store.Write{Mutations: ms})
 }
 
-// surplus returns the removals of rows of log-ins that have ended, and of those that expire
-// first if there is no room for another.
+// surplus returns the removals of the rows of logins that have ended and, if the account is at the
+// limit, of those that expire first.
 func (s *Service) surplus(all []store.Entry, generation string) (removed []store.Mutation) {
 	expires := func(e store.Entry) time.Time {
 		l, err := schema.DecodeLogIn(e.Row)
@@ -83,9 +83,8 @@ func (s *Service) surplus(all []store.Entry, generation string) (removed []store
 	return removed
 }
 
-// Renew returns a new token for the log-in with which who was authenticated, and when it
-// expires. The tokens before it stay valid until they expire. Device names the log-in if it
-// is not on the list yet.
+// Renew returns a new token for the user's current login, and its expiry. Earlier tokens stay valid
+// until they expire. device names the login if it is not listed yet.
 func (s *Service) Renew(ctx context.Context, who social.Identity, device string) (token string, expires time.Time, err error) {
 	if who.Anonymous() {
 		return "", time.Time{}, errNoSession
@@ -107,8 +106,7 @@ func (s *Service) Renew(ctx context.Context, who social.Identity, device string)
 	return issue(s.key, who), who.Expires, nil
 }
 
-// LogIns returns the log-ins of who's account that have not ended, and the apps that it has
-// authorized, newest first.
+// LogIns returns the user's active logins and authorized apps, newest first.
 func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.PageRequest) (social.Page[social.LogIn], error) {
 	if who.Anonymous() {
 		return social.Page[social.LogIn]{}, errNoSession
@@ -126,7 +124,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 				noted[schema.Other(e.Key)] = e
 			}
 			ids := schema.Others(entries)
-			// The request's own log-in is there even if it was not noted.
+			// Include the request's own login even if it was not recorded.
 			at, listed := slices.BinarySearchFunc(ids, who.TokenID, func(id, own string) int { return strings.Compare(own, id) })
 			if !listed && (after == "" || who.TokenID < after) && at < limit {
 				ids = slices.Insert(ids, at, who.TokenID)
@@ -138,7 +136,7 @@ func (s *Service) LogIns(ctx context.Context, who social.Identity, cut social.Pa
 	}.Page(ctx, cut)
 }
 
-// logIns returns the log-ins of the ids, the zero LogIn for those that have ended.
+// logIns returns the logins with these ids, with the zero LogIn for those that have ended.
 func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string, noted map[string]store.Entry) ([]social.LogIn, error) {
 	keys := make([]store.Key, len(ids))
 	for i, id := range ids {
@@ -174,7 +172,7 @@ func (s *Service) logIns(ctx context.Context, who social.Identity, ids []string,
 
 var errNoSession = social.Errorf(social.Unauthenticated, "log in first")
 
-// LogOut ends the log-in with which who was authenticated.
+// LogOut ends the user's current login.
 func (s *Service) LogOut(ctx context.Context, who social.Identity) error {
 	if who.Anonymous() {
 		return errNoSession
@@ -182,7 +180,7 @@ func (s *Service) LogOut(ctx context.Context, who social.Identity) error {
 	return s.end(ctx, who.User, who.TokenID, who.App != "")
 }
 
-// EndLogIn ends one of the log-ins of who's account. It does nothing if that has ended.
+// EndLogIn ends one of the user's logins. It does nothing if the login has already ended.
 func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) error {
 	if who.Anonymous() {
 		return errNoSession
@@ -200,7 +198,7 @@ func (s *Service) EndLogIn(ctx context.Context, who social.Identity, id string) 
 	return s.end(ctx, who.User, id, granted)
 }
 
-// end revokes the tokens of a log-in, or the token of a grant.
+// revoke revokes the tokens of a login, or the token of a grant.
 func (s *Service) end(ctx context.Context, user, id string, granted bool) error {
 	ms, err := s.revocation(ctx, user, id)
 	if err != nil {
@@ -217,8 +215,8 @@ func (s *Service) end(ctx context.Context, user, id string, granted bool) error 
 	return nil
 }
 
-// revocation returns the mutation that revokes an id, also with an error, and then the removals of
-// revocations that are no longer needed.
+// revocation returns the mutation that revokes an id, even if it also returns an error, followed by
+// the removals of obsolete revocations.
 func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Mutation, error) {
 	ms := []store.Mutation{{Key: schema.Revoked(user, id), Op: store.Put}}
 	old, err := s.rows.Scan(ctx, schema.Of(schema.FamilyRevoked, user, "", false, sweep))
@@ -234,7 +232,8 @@ func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Muta
 	if len(grants) == 0 {
 		return ms, nil
 	}
-	// A grant is left if it was revoked through a node that had not received it. It must go first.
+	// A grant remains if it was revoked through a node that had not received it. It must be removed
+	// before its revocation.
 	left, err := s.rows.GetMany(ctx, grants)
 	if err != nil {
 		return ms, fmt.Errorf("read revoked grants: %w", err)
@@ -248,7 +247,7 @@ func (s *Service) revocation(ctx context.Context, user, id string) ([]store.Muta
 	return ms, nil
 }
 
-// endTokens makes a write that ends tokens of an account.
+// revokeTokens performs a write that revokes tokens of an account.
 func (s *Service) endTokens(ctx context.Context, user string, w store.Write) error {
 	err := schema.WriteEverywhere(ctx, s.rows, w)
 	s.ended(ctx, user)

@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// logIn logs ann in, and returns who the token stands for.
+// logIn logs ann in, and returns the session and the token's identity.
 func (f fixture) logIn(t testing.TB, device string) (social.Session, social.Identity) {
 	t.Helper()
 	session, err := f.LogIn(t.Context(), "ann", "correct horse", "", device)
@@ -22,7 +22,7 @@ func (f fixture) logIn(t testing.TB, device string) (social.Session, social.Iden
 	return session, f.known(t, session.Token)
 }
 
-// known returns who a token stands for.
+// identity returns the identity of a token.
 func (f fixture) known(t testing.TB, token string) social.Identity {
 	t.Helper()
 	who, err := f.Authenticate(t.Context(), token)
@@ -32,7 +32,7 @@ func (f fixture) known(t testing.TB, token string) social.Identity {
 	return who
 }
 
-// devices returns the names of the listed log-ins; the own one has a star.
+// devices returns the names of the listed logins, with a star on the current one.
 func (f fixture) devices(t testing.TB, who social.Identity) string {
 	t.Helper()
 	page, err := f.LogIns(t.Context(), who, social.PageRequest{})
@@ -115,7 +115,7 @@ func TestARenewedTokenIsOfTheSameLogIn(t *testing.T) {
 	if err := f.LogOut(t.Context(), who); err != nil {
 		t.Fatal(err)
 	}
-	// Another log-out removes revocations of tokens that have expired, and this has not.
+	// Another logout removes the revocations of expired tokens, but this token has not expired.
 	_, other := f.logIn(t, "")
 	if err := f.LogOut(t.Context(), other); err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestTheListOfLogInsIsBoundedAndReadInPages(t *testing.T) {
 	}
 }
 
-// refusesLogIns is a store that takes no rows of log-ins.
+// refusesLogIns is a store that rejects login rows.
 type refusesLogIns struct{ store.Rows }
 
 func (r refusesLogIns) Write(ctx context.Context, w store.Write) (store.Receipt, error) {

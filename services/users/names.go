@@ -14,11 +14,11 @@ import (
 	"grapevine/store"
 )
 
-// abandonedAfter is how long a claim holds if its account does not get the name, for
-// example because a node died during a sign-up or a renaming.
+// abandonedAfter is how long a claim stays valid if its account does not get the name, for example
+// because a node crashed during a sign-up or a rename.
 const abandonedAfter = time.Minute
 
-// cutName returns a username as it is compared, and whether it was written with an @ before it.
+// cutName returns a normalized username, and whether it was written with a leading @.
 func cutName(ref string) (name string, ok bool) {
 	name, ok = strings.CutPrefix(social.FoldName(ref), "@")
 	return social.FoldName(name), ok
@@ -37,7 +37,7 @@ func validName(name string) bool {
 	return true
 }
 
-// claimant returns the id of the user whose claim to a name holds.
+// claimant returns the id of the user with the winning claim to a name.
 func (s *Service) claimant(ctx context.Context, name string) (string, error) {
 	if !validName(name) {
 		return "", noUser("@" + name)
@@ -61,7 +61,7 @@ func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 		if validName(name) {
 			keys[i] = schema.Name(name)
 		} else {
-			keys[i] = schema.Name("") // nobody's
+			keys[i] = schema.Name("") // a name that nobody has
 		}
 	}
 	rows, err := s.rows.GetMany(ctx, keys)
@@ -77,9 +77,9 @@ func (s *Service) IDs(ctx context.Context, names []string) ([]string, error) {
 	return ids, nil
 }
 
-// claim claims a name for a user, or fails with Conflict. An error that wraps
-// store.ErrDurability means that the claim stands on fewer copies than asked for. Key, if
-// not empty, is the Idempotency-Key of the sign-up.
+// claim claims a name for a user, or fails with Conflict. An error that wraps store.ErrDurability
+// means that the claim was written to fewer copies than requested. key, if not empty, is the
+// Idempotency-Key of the sign-up.
 func (s *Service) claim(ctx context.Context, name, user, key string) (store.Receipt, error) {
 	m := store.Mutation{Key: schema.Name(name), Op: store.Put, If: store.IfAbsent, Value: []byte(user)}
 	if key != "" {
@@ -93,9 +93,9 @@ func (s *Service) claim(ctx context.Context, name, user, key string) (store.Rece
 	return claimed, err
 }
 
-// succeed takes over an abandoned claim. The succession row lets only one of several
-// concurrent requests through. An account that is being deleted has not abandoned its
-// claim: its credential stays until fan-out has released the name.
+// takeOver takes over an abandoned claim. The succession row lets only one of several concurrent
+// requests through. An account that is being deleted has not abandoned its claim: its credential is
+// kept until fan-out has released the name.
 func (s *Service) succeed(ctx context.Context, name string, claim store.Mutation) (store.Receipt, error) {
 	confirm := schema.Majority(ctx)
 	row, err := s.rows.Get(confirm, schema.Name(name))
@@ -132,8 +132,8 @@ func (s *Service) succeed(ctx context.Context, name string, claim store.Mutation
 	return claimed, err
 }
 
-// bearsName reports whether an account has the name, or will release it by itself.
-// Account holds the user row, the credential, and the row of the name as a former one.
+// holdsName reports whether an account has the name, or will release it by itself. account holds
+// the user row, the credential, and the former-name row for the name.
 func bearsName(user, name string, account []crdt.Row) (bool, error) {
 	if !account[0].Exists() || account[2].Exists() {
 		return account[1].Exists(), nil
@@ -142,7 +142,7 @@ func bearsName(user, name string, account []crdt.Row) (bool, error) {
 	return u.Username == name, err
 }
 
-// release removes a claim for which no account was made. Claims by others stay.
+// release removes a claim for which no account was created. Other users' claims are kept.
 func (s *Service) release(ctx context.Context, name string, claim causal.Dot) error {
 	_, err := s.rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{
 		{Key: schema.Name(name), Op: store.Remove, Ends: []causal.Dot{claim}},

@@ -41,8 +41,8 @@ const (
 	defaultWaiting = 256
 )
 
-// hasher hashes a bounded number of passwords at once and keeps a bounded number
-// waiting: each takes tens of milliseconds of a core and megabytes of memory.
+// hasher limits the number of concurrent and of waiting password hashes, since each takes tens of
+// milliseconds of CPU time and megabytes of memory.
 type hasher struct {
 	cost    Cost
 	waiting chan struct{}
@@ -75,7 +75,8 @@ func (h *hasher) derive(ctx context.Context, password string, salt []byte, c Cos
 	return hash, err
 }
 
-// inTurn waits for its turn and calls compute. It fails with Overloaded if too many wait.
+// runLimited waits for a free slot and calls compute. It fails with Overloaded if too many calls
+// are waiting.
 func (h *hasher) inTurn(ctx context.Context, compute func()) error {
 	select {
 	case h.waiting <- struct{}{}:
@@ -109,7 +110,7 @@ func phcOf(c Cost, salt, hash []byte) string {
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, c.Memory, c.Time, c.Threads, b64.EncodeToString(salt), b64.EncodeToString(hash))
 }
 
-// Hash returns a password's hash in PHC string format, for accounts that come from elsewhere.
+// Hash returns a password's hash in PHC string format, for imported accounts.
 func Hash(password string, c Cost) string {
 	salt := make([]byte, saltBytes)
 	rand.Read(salt)

@@ -93,7 +93,7 @@ func TestHashingIsBoundedAndSoIsItsWaitingLine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.running <- struct{}{} // one hashes
+	h.running <- struct{}{} // one hash is running
 	h.waiting <- struct{}{}
 	ctx, cancel := context.WithCancel(t.Context())
 	waits := make(chan error)

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// PostingDefaults returns the defaults for new posts of who, whom ref must name.
+// PostingDefaults returns the defaults for new posts of the authenticated user, whom ref must name.
 func (s *Service) PostingDefaults(ctx context.Context, who social.Identity, ref string) (social.PostingDefaults, error) {
 	if _, err := s.own(ctx, who, ref); err != nil {
 		return social.PostingDefaults{}, err

@@ -13,9 +13,9 @@ import (
 	"grapevine/store"
 )
 
-// Update changes the profile of who's account, which ref must name. Each field merges
-// independently. A new username is claimed first. The old one then stops working, and
-// others can claim it as soon as fan-out has released it.
+// Update changes the profile of the authenticated user, whom ref must name. Each field merges
+// independently. A new username is claimed first. The old one then stops working, and others can
+// claim it as soon as fan-out has released it.
 func (s *Service) Update(ctx context.Context, who social.Identity, ref string, patch social.UserPatch) (social.User, error) {
 	if patch.Username != nil {
 		folded, _ := cutName(*patch.Username)
@@ -107,7 +107,7 @@ func (s *Service) screen(ctx context.Context, patch social.UserPatch) error {
 		s.policy.Screen(ctx, "bio", u.Bio), s.policy.Screen(ctx, "fields", lines...))
 }
 
-// MutedWords returns the phrases whose posts who, whom ref must name, does not want to see.
+// MutedWords returns the phrases muted by the authenticated user, whom ref must name.
 func (s *Service) MutedWords(ctx context.Context, who social.Identity, ref string) ([]string, error) {
 	if _, err := s.own(ctx, who, ref); err != nil {
 		return nil, err
@@ -138,8 +138,8 @@ func (s *Service) MuteWords(ctx context.Context, who social.Identity, ref string
 	return schema.Behind(err)
 }
 
-// endedPictures returns the mutations that delete the uploaded pictures which a patch
-// replaces. It refuses uploaded pictures that are not those of the profile.
+// pictureRemovals returns the mutations that delete the uploaded images that a patch replaces. It
+// rejects uploaded images that do not belong to the profile.
 func endedPictures(u social.User, patch social.UserPatch) ([]store.Mutation, error) {
 	var ms []store.Mutation
 	for _, p := range []struct {
@@ -196,10 +196,10 @@ func patched(u social.User, patch social.UserPatch) social.User {
 	return u
 }
 
-// noticesShown bounds the notices that are shown: the latest.
+// noticesShown is the maximum number of notices shown, latest first.
 const noticesShown = 20
 
-// Notices returns the system's messages to who, newest first.
+// Notices returns the system's messages to the user, newest first.
 func (s *Service) Notices(ctx context.Context, who social.Identity) ([]social.Notice, error) {
 	entries, err := s.rows.Scan(ctx, schema.Of(schema.FamilyNotice, who.User, "", true, noticesShown))
 	if err != nil {
@@ -216,7 +216,7 @@ func (s *Service) Notices(ctx context.Context, who social.Identity) ([]social.No
 	return notices, nil
 }
 
-// Dismiss removes a notice of who's account, which ref must name. It does nothing if there
+// Dismiss removes a notice of the authenticated user, whom ref must name. It does nothing if there
 // is no such notice.
 func (s *Service) Dismiss(ctx context.Context, who social.Identity, ref, notice string) error {
 	u, err := s.own(ctx, who, ref)

@@ -17,27 +17,27 @@ import (
 )
 
 const (
-	// mailedLife is how long a code that was mailed sets a password, and codeLife how long others are good.
+	// mailedLife is the lifetime of a mailed password reset code, and codeLife that of other codes.
 	mailedLife = time.Hour
 	codeLife   = 24 * time.Hour
-	// maxAddressees bounds the accounts of one address that get a code. Addresses are not unique,
-	// or a stranger could find out whether one is taken.
+	// maxAddressees is the maximum number of accounts with one address that are sent a code.
+	// Addresses are not unique, because a stranger could otherwise find out whether one is taken.
 	maxAddressees = 10
 )
 
 // Mail sends e-mail.
 type Mail interface {
-	// Send has a message sent.
+	// Send queues a message for sending.
 	Send(ctx context.Context, m social.MailMessage) error
-	// SendReset has the messages sent that ResetMessages returns when it is called later.
+	// SendReset queues a reset. The messages are created later, by ResetMessages.
 	SendReset(ctx context.Context, username, address string) error
 }
 
-// maxAddress bounds the bytes of an e-mail address (RFC 5321).
+// maxAddress is the maximum length of an e-mail address in bytes (RFC 5321).
 const maxAddress = 254
 
-// addressOf returns an e-mail address without what mail programs copy with it: a name, angle
-// brackets, mailto: and invisible characters.
+// addressOf returns an e-mail address without the extras that mail programs copy with it: a name,
+// angle brackets, mailto: and invisible characters.
 func addressOf(typed string) (string, error) {
 	typed = strings.TrimFunc(typed, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 	a, err := mail.ParseAddress(strings.ReplaceAll(strings.TrimPrefix(typed, "mailto:"), "＠", "@"))
@@ -50,8 +50,8 @@ func addressOf(typed string) (string, error) {
 	return a.Address, nil
 }
 
-// SetEmail sends a code to an address, with which it becomes that of who, whom ref must name. An empty
-// address removes the account's at once.
+// SetEmail sends a confirmation code to a new address for the authenticated user, whom ref must
+// name. An empty address removes the account's address immediately.
 func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, password, address string) error {
 	a, err := s.proven(ctx, who, ref, "password", password)
 	if err != nil {
@@ -72,13 +72,13 @@ func (s *Service) SetEmail(ctx context.Context, who social.Identity, ref, passwo
 	return s.askToConfirm(ctx, a)
 }
 
-// askToConfirm mails a code to an account's new address.
+// sendConfirmation mails a code to an account's new address.
 func (s *Service) askToConfirm(ctx context.Context, a account) error {
 	code := s.newCode(a, confirming, s.now().Add(codeLife))
 	return s.mail.Send(ctx, social.MailMessage{Template: social.MailConfirm, To: a.NewEmail, Username: a.user.Username, Code: code, Path: "/#/confirm/" + code})
 }
 
-// ConfirmEmail takes a code of SetEmail.
+// ConfirmEmail confirms an address with a code from SetEmail.
 func (s *Service) ConfirmEmail(ctx context.Context, code string) error {
 	a, p, err := s.openCode(ctx, code)
 	if err == nil && p != confirming {
@@ -90,7 +90,7 @@ func (s *Service) ConfirmEmail(ctx context.Context, code string) error {
 	return s.readdress(ctx, a, a.NewEmail)
 }
 
-// readdress gives an account another confirmed address, or none.
+// setAddress replaces or removes an account's confirmed address.
 func (s *Service) readdress(ctx context.Context, a account, address string) error {
 	var ms []store.Mutation
 	old, next := schema.Address(a.user.ID, a.Email), schema.Address(a.user.ID, address)
@@ -106,8 +106,9 @@ func (s *Service) readdress(ctx context.Context, a account, address string) erro
 	return s.secure(ctx, a.user.ID, ms, schema.Text(schema.FieldEmail, address), schema.Text(schema.FieldNewEmail, ""))
 }
 
-// AskForReset has a code for a new password mailed to the account with a username, or to those with an
-// address. They are looked up afterwards, so neither the result nor its time tells whether there are any.
+// AskForReset requests a password reset e-mail for the account with a username, or for those with
+// an address. The accounts are looked up later, so neither the result nor its timing reveals
+// whether any exist.
 func (s *Service) AskForReset(ctx context.Context, username, address string) (err error) {
 	if (username == "") == (address == "") {
 		return social.InvalidField("username", "set either this or email")
@@ -127,7 +128,7 @@ func (s *Service) AskForReset(ctx context.Context, username, address string) (er
 	return s.mail.SendReset(ctx, username, address)
 }
 
-// ResetMessages returns the e-mail that a request of AskForReset leads to, with new codes.
+// ResetMessages returns the e-mails for an AskForReset request, with new codes.
 func (s *Service) ResetMessages(ctx context.Context, username, address string) (messages []social.MailMessage, _ error) {
 	accounts, err := s.addressees(schema.Everyone(ctx), username, address)
 	for _, a := range accounts {
@@ -166,8 +167,8 @@ func (s *Service) addressees(ctx context.Context, username, address string) (fou
 // Anybody can enter any address, so these must not crowd out the confirmed ones.
 func unconfirmed(address string) string { return "unconfirmed " + address }
 
-// usernames returns the names of the accounts that somebody may mean by what they entered to log in.
-// For a username, or an address of nobody, that is the input itself.
+// usernames returns the names of the accounts that a login name may refer to. For a username or an
+// unknown address, that is the input itself.
 func (s *Service) usernames(ctx context.Context, entered string) (names []string, _ error) {
 	address, notOne := addressOf(entered)
 	if notOne != nil {
@@ -196,9 +197,9 @@ func (s *Service) resetCode(a account, p purpose, life time.Duration) social.Res
 	return social.ResetCode{Code: code, URL: "/#/reset/" + code, ExpiresAt: expires}
 }
 
-// ResetCode returns a code for a new password of a user, for moderators. It is good only while the
-// account has the role of u, which the caller has checked. If unlock is set, its use also ends
-// two-factor log-in.
+// ResetCode returns a password reset code for a user, for use by moderators. It is valid only while
+// the account has u's role, which the caller has checked. If unlock is set, using it also disables
+// two-factor login.
 func (s *Service) ResetCode(ctx context.Context, u social.User, unlock bool) (social.ResetCode, error) {
 	a, err := s.latest(ctx, u.ID)
 	a.user.Role = u.Role

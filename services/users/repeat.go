@@ -35,16 +35,17 @@ func (s *Service) repeated(ctx context.Context, n social.NewUser) (social.Sessio
 		return s.resume(ctx, n, id)
 	}
 	a, err := accountOf(id, rows)
-	// This is no way round what a log-in asks for: then the name is just taken.
+	// A repeated sign-up must not bypass the checks of a login. If they apply, the name is reported
+	// as taken.
 	if err != nil || a.user.Username != n.Username || a.Factor != "" || a.suspension != "" {
 		return social.Session{}, false, err
 	}
 	return s.again(ctx, n, a)
 }
 
-// claimedWith returns the id of the account for which the key claimed the name, "" when
-// there is none, and the context in which to read it. It asks a majority if one can be
-// reached, because clients repeat requests mostly when a node has failed.
+// claimedWith returns the id of the account for which the key claimed the name, "" if there is
+// none, and the context in which to read it. It uses a quorum if one is reachable, because clients
+// mostly retry when a node has failed.
 func (s *Service) claimedWith(ctx context.Context, n social.NewUser) (id string, read context.Context, err error) {
 	read = schema.Majority(ctx)
 	row, err := s.rows.Get(read, schema.Name(n.Username))
@@ -66,9 +67,9 @@ func (s *Service) claimedWith(ctx context.Context, n social.NewUser) (id string,
 	return id, read, nil
 }
 
-// again logs in to an account that was signed up with the key before. It writes as the
-// first request did: it waits for as many copies as the client asks for, and the client's
-// session sees the account on any node.
+// replaySignUp logs in to an account that was already created with the key. It writes as the first
+// request did, so it waits for as many copies as the client requests, and the client's session sees
+// the account on any node.
 func (s *Service) again(ctx context.Context, n social.NewUser, a account) (social.Session, bool, error) {
 	ok, err := s.hasPassword(ctx, a, n.Password)
 	if err != nil {
@@ -91,7 +92,7 @@ func (s *Service) again(ctx context.Context, n social.NewUser, a account) (socia
 	return session, true, nil
 }
 
-// resume makes the account for the claim of an interrupted sign-up.
+// resume creates the account for the claim of an interrupted sign-up.
 func (s *Service) resume(ctx context.Context, n social.NewUser, id string) (social.Session, bool, error) {
 	phc, err := s.passwords.hash(ctx, n.Password)
 	if err != nil {
@@ -104,7 +105,7 @@ func (s *Service) resume(ctx context.Context, n social.NewUser, id string) (soci
 	// The claim belongs to the earlier request: this one must not release it.
 	session, err := s.open(ctx, n, u, phc, causal.Dot{})
 	if errors.Is(err, store.ErrExists) {
-		err = fmt.Errorf("%w: %w", store.ErrBehind, err) // it was not there just now
+		err = fmt.Errorf("%w: %w", store.ErrBehind, err) // it did not exist a moment ago
 	}
 	if err != nil {
 		return social.Session{}, false, err

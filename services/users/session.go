@@ -16,11 +16,11 @@ import (
 	"grapevine/store"
 )
 
-// releaseTimeout bounds the attempt to release the name of a failed sign-up.
+// releaseTimeout is the timeout for releasing the name of a failed sign-up.
 const releaseTimeout = 2 * time.Second
 
-// Create signs a user up and logs in. If the same sign-up came before with the same Key,
-// it logs in to the account that was made then.
+// Create signs a user up and logs in. If the sign-up is a repeat with the same Key, it logs in to
+// the account that was created then.
 func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session, error) {
 	if err := s.signUps.Spend(ctx, "sign-ups", s.now(), ratelimit.Client(ctx)); err != nil {
 		return social.Session{}, err
@@ -36,7 +36,7 @@ func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session,
 	}
 	session, err = s.signUp(ctx, n)
 	if social.KindOf(err) == social.Conflict || errors.Is(err, store.ErrExists) {
-		// Another request with the key may have been a moment faster.
+		// A concurrent request with the same key may have finished first.
 		if other, known, again := s.repeated(ctx, n); again != nil || known {
 			return other, again
 		}
@@ -44,7 +44,7 @@ func (s *Service) Create(ctx context.Context, n social.NewUser) (social.Session,
 	return session, err
 }
 
-// signUp makes a new account.
+// signUp creates a new account.
 func (s *Service) signUp(ctx context.Context, n social.NewUser) (social.Session, error) {
 	if s.policy != nil {
 		if err := cmp.Or(s.policy.Expect(ctx, n), s.screen(ctx, social.UserPatch{Username: &n.Username, DisplayName: &n.DisplayName, Bio: &n.Bio})); err != nil {
@@ -67,9 +67,9 @@ func (s *Service) signUp(ctx context.Context, n social.NewUser) (social.Session,
 	return s.open(ctx, n, u, phc, claimed.Dot)
 }
 
-// open writes the account after its name was claimed, and notes its first log-in. After a
-// failure with which the account may still exist, it keeps the claim; without an account,
-// the claim counts as abandoned after a while.
+// open writes the account after its name was claimed, and records its first login. If the write
+// fails but the account may exist, it keeps the claim; without an account, the claim counts as
+// abandoned after a while.
 func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc string, claim causal.Dot) (social.Session, error) {
 	ms := []store.Mutation{
 		{Key: schema.User(u.ID), Op: store.Put, If: store.IfAbsent, Value: schema.EncodeUser(u)},
@@ -95,7 +95,7 @@ func (s *Service) open(ctx context.Context, n social.NewUser, u social.User, phc
 	return session, s.giveBack(ctx, u.Username, claim, err)
 }
 
-// giveBack releases a claim if the write that it was made for has certainly failed. It
+// releaseOnFailure releases a claim if the write that it was made for has definitely failed. It
 // returns that write's error.
 func (s *Service) giveBack(ctx context.Context, name string, claim causal.Dot, err error) error {
 	if claim != (causal.Dot{}) && (errors.Is(err, store.ErrOverloaded) || errors.Is(err, store.ErrNoSpace) || social.KindOf(err) == social.Forbidden) {
@@ -107,8 +107,9 @@ func (s *Service) giveBack(ctx context.Context, name string, claim causal.Dot, e
 	return err
 }
 
-// LogIn returns a session for a username or e-mail address, its password and, with two-factor log-in, a code. It notes
-// the name of the device. It fails with Forbidden, and says why, if moderators keep the account out.
+// LogIn returns a session for a username or e-mail address, its password and, with two-factor
+// login, a code. It records the device name. It fails with Forbidden, and gives the reason, if the
+// account is suspended or awaits approval.
 func (s *Service) LogIn(ctx context.Context, username, password, code, device string) (social.Session, error) {
 	if err := validateDevice(device); err != nil {
 		return social.Session{}, err
@@ -125,8 +126,8 @@ func (s *Service) LogIn(ctx context.Context, username, password, code, device st
 	return session, nil
 }
 
-// admitted returns the account of a username or an e-mail address if the password is right and the
-// account may log in.
+// checkLogin returns the account for a username or an e-mail address if the password is correct and
+// the account may log in.
 func (s *Service) admitted(ctx context.Context, name, password string) (a account, _ error) {
 	names, err := s.usernames(ctx, name)
 	for _, name := range names {
@@ -138,12 +139,13 @@ func (s *Service) admitted(ctx context.Context, name, password string) (a accoun
 		err = s.keptOut(ctx, a)
 	}
 	if err == nil && isBcrypt(a.PHC) {
-		_ = s.rehash(ctx, a, password) // the next log-in tries again
+		_ = s.rehash(ctx, a, password) // the next login retries
 	}
 	return a, err
 }
 
-// Suspension returns the owner of a suspended account, who has no token, and the id of the action.
+// Suspension authenticates the owner of a suspended account, who has no token, and also returns the
+// id of the action.
 func (s *Service) Suspension(ctx context.Context, username, password string) (who social.Identity, action string, err error) {
 	a, err := s.verified(ctx, username, password)
 	if err == nil && a.suspension == "" {
@@ -152,8 +154,9 @@ func (s *Service) Suspension(ctx context.Context, username, password string) (wh
 	return social.Identity{User: a.user.ID}, a.suspension, err
 }
 
-// verified returns the account of a username and its password. An unknown name and a wrong password
-// lead to the same error after the same work. Guesses count by the account's id, whatever it is called.
+// verifyPassword returns the account for a username and its password. An unknown name and a wrong
+// password lead to the same error after the same work. Guesses are counted by account id, whichever
+// name is used.
 func (s *Service) verified(ctx context.Context, username, password string) (account, error) {
 	name, _ := cutName(username)
 	a, err := schema.Confirm(ctx, func(ctx context.Context) (account, error) { return s.account(ctx, name) })
@@ -167,7 +170,7 @@ func (s *Service) verified(ctx context.Context, username, password string) (acco
 	return a, err
 }
 
-// keptOut tells the owner of an account that is hidden why it cannot log in.
+// standingError returns the error that explains why a hidden account cannot log in.
 func (s *Service) keptOut(ctx context.Context, a account) error {
 	switch a.user.Standing {
 	case social.Pending:
@@ -191,7 +194,7 @@ var (
 	errPending    = social.Errorf(social.Forbidden, "the account is pending a moderator's approval; try again later")
 )
 
-// account is a user with the credentials.
+// account is a user with its credentials.
 type account struct {
 	user       social.User
 	suspension string // the id of the action, if it is suspended

@@ -129,7 +129,7 @@ func TestAValidTokenIsAcceptedWhileItsOwnersCannotBeReached(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	session, who := f.signUp(t, "ann")
-	if err := f.LogOut(t.Context(), who); err != nil { // forget what is known of the token
+	if err := f.LogOut(t.Context(), who); err != nil { // invalidates the cached token
 		t.Fatal(err)
 	}
 	f.rows.Fail(func([]store.Key, bool) error { return store.ErrUnavailable })

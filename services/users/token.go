@@ -65,7 +65,7 @@ func issue(key paseto.V4SymmetricKey, g social.Identity) string {
 	return t.V4Encrypt(key, implicitApp)
 }
 
-// open decrypts a token. It does not look at the expiry.
+// open decrypts a token. It does not check the expiry.
 func open(key paseto.V4SymmetricKey, token string) (g social.Identity, err error) {
 	if len(token) > maxToken {
 		return g, errors.New("token too long")
@@ -109,8 +109,8 @@ type tokenCache struct {
 type openedToken struct {
 	social.Identity
 	slot store.Slot
-	// goodAt is one more than the count of changes at which the store confirmed the
-	// token, 0 for never.
+	// validAt is one more than the change count at which the store confirmed the token, 0 for
+	// never.
 	goodAt atomic.Uint64
 }
 
@@ -118,7 +118,7 @@ func newTokenCache() (*tokenCache, error) {
 	opened, err := otter.New(&otter.Options[[sha256.Size]byte, *openedToken]{
 		MaximumSize:   cachedTexts,
 		StatsRecorder: stats.NewCounter(),
-		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
+		Executor:      func(fn func()) { fn() }, // start no background goroutines
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create token cache: %w", err)
@@ -158,7 +158,7 @@ func (s *Service) Authenticate(ctx context.Context, token string) (social.Identi
 	good, err := s.stands(ctx, t.Identity)
 	switch {
 	case errors.Is(err, store.ErrUnavailable) && (t.App == "" || s.now().Sub(social.TimeOf(t.TokenID)) < tokenLife):
-		return t.Identity, nil // an older token of an app may have been revoked long ago
+		return t.Identity, nil // only recent app tokens: an older one may have been revoked long ago
 	case err != nil:
 		return social.Identity{}, fmt.Errorf("check token: %w", err)
 	case !good:
@@ -180,7 +180,7 @@ func (s *Service) AccountOf(token string) string {
 	return t.User
 }
 
-// opened returns a decrypted token, from the cache if possible.
+// decrypt returns a decrypted token, from the cache if possible.
 func (s *Service) opened(token string) (*openedToken, error) {
 	hash := sha256.Sum256([]byte(token))
 	if t, ok := s.tokens.opened.GetIfPresent(hash); ok {
@@ -199,9 +199,9 @@ func (s *Service) opened(token string) (*openedToken, error) {
 	return t, nil
 }
 
-// stands reports whether the token's user exists, has not logged the token out, and has
-// started no other generation of tokens. If the user or an app's grant is missing, or the
-// generation differs, it asks a majority, because a new account or password may be used at once on a
+// isValid reports whether the token's user exists, has not logged the token out, and has not
+// started another generation of tokens. If the user or an app's grant is missing, or the generation
+// differs, it reads from a quorum, because a new account or password may be used immediately on a
 // node that has not received it.
 func (s *Service) stands(ctx context.Context, g social.Identity) (bool, error) {
 	keys := []store.Key{schema.User(g.User), schema.Credential(g.User), schema.Revoked(g.User, g.TokenID)}
@@ -228,10 +228,9 @@ func (s *Service) stands(ctx context.Context, g social.Identity) (bool, error) {
 	return valid, nil
 }
 
-// confirmed returns the rows as a majority has them. If no majority can be reached and
-// this node knows a later generation than the token's or a suspension, it returns the rows from here,
-// which invalidate the token. Otherwise it fails, since what the token depends on may not
-// have arrived here.
+// confirmed reads the rows from a quorum. If no quorum is reachable and this node has a later
+// generation than the token's, or a suspension, it returns the local rows, which invalidate the
+// token. Otherwise it fails, since the rows that the token depends on may not have arrived here.
 func (s *Service) confirmed(ctx context.Context, g social.Identity, keys []store.Key, here []crdt.Row) ([]crdt.Row, error) {
 	rows, err := s.rows.GetMany(schema.Majority(ctx), keys)
 	if errors.Is(err, store.ErrUnavailable) && here[0].Exists() && (g.Generation < schema.Generation(here[1]) || schema.StandingOf(here[0]).Hidden()) {

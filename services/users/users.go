@@ -1,21 +1,21 @@
-// Package users manages accounts: sign-up, log-in and log-out, authentication by token,
-// and the public profile.
+// Package users manages accounts: sign-up, login and logout, authentication by token, and the
+// public profile.
 //
-// A username is unique: the claim to it, in the name's slot, is made through the
-// partition's first healthy owner, so that claims are checked one after another. Claims
-// made on two sides of a network split both stand until it heals; then the earlier one
-// wins.
+// Usernames are unique. A name is claimed in the name's slot, through the partition's first healthy
+// owner, so claims are checked serially. Claims made on both sides of a network split remain valid
+// until it heals; then the earlier one wins.
 //
-// Any node can verify a token without a lookup. Whether its user still exists and has not
-// logged it out is read from the user's partition. While no owner of that partition can
-// be reached, a valid token is accepted: the API stays available, and a logged-out token
-// works until it expires at the latest.
+// Any node can verify a token without a lookup. Whether its user still exists and has not logged it
+// out is read from the user's partition. While no owner of that partition can be reached, a valid
+// token is accepted: the API stays available, and a logged-out token works until it expires at the
+// latest.
 //
-// Each token belongs to a generation. A new password, and logging out everywhere, start
-// the next one and invalidate all earlier tokens, whatever the clocks of the nodes say.
+// Each token belongs to a generation. A new password, and logging out everywhere, start the next
+// one and invalidate all earlier tokens, regardless of the nodes' clocks.
 //
-// The service limits guesses of passwords and codes, and requests for e-mail. A front only
-// passes the client's address, with ratelimit.WithClient, and answers a ratelimit.Error.
+// The service limits guesses of passwords and codes, and requests for e-mail. A front end only
+// needs to pass the client's address, with ratelimit.WithClient, and to respond to a
+// ratelimit.Error.
 package users
 
 import (
@@ -37,9 +37,10 @@ import (
 
 // Policy applies the rules of the community.
 type Policy interface {
-	// Expect returns the error with which Admit would refuse a sign-up now.
+	// Precheck returns the error with which Admit would reject a sign-up now.
 	Expect(ctx context.Context, n social.NewUser) error
-	// Admit lets somebody sign up, and reports whether the account waits for approval.
+	// Admit accepts a sign-up request, and reports whether the account needs a moderator's
+	// approval.
 	Admit(ctx context.Context, n social.NewUser) (pending bool, err error)
 	// Screen refuses texts that are not allowed.
 	Screen(ctx context.Context, field string, texts ...string) error
@@ -56,26 +57,26 @@ type Config struct {
 	// session there, so that Invalidate was called for every change. Nil means never;
 	// then every Authenticate reads the store.
 	Current func(ctx context.Context, slot store.Slot) bool
-	// Subscriptions, which may be nil, spares that read for other slots too.
+	// Subscriptions, which may be nil, avoids that read for other slots too.
 	Subscriptions store.Subscriptions
-	// Ended is called after tokens of an account were ended: from then on, all reachable
-	// owners refuse them. Nil means that nobody is told.
+	// Ended is called after tokens of an account were revoked: from then on, all reachable owners
+	// reject them. It may be nil.
 	Ended func(ctx context.Context, user string)
-	// Policy decides who may sign up, and with which words. Nil lets everybody.
+	// Policy decides who may sign up, and which words are allowed. Nil allows everything.
 	Policy Policy
 	// Mail is needed for e-mail addresses and resets.
 	Mail Mail
-	// CountGuess passes a guess to the GuessCounter that keeps its limits for the whole cluster. Nil
-	// means that the service counts for itself.
+	// CountGuess passes a guess to the GuessCounter that tracks its limits for the whole cluster.
+	// Nil means that the service counts locally.
 	CountGuess func(ctx context.Context, g Guess) (wait time.Duration, err error)
-	// HashParallel bounds the passwords hashed at once. 0 means one for each core.
+	// HashParallel is the maximum number of passwords hashed at once. 0 means one per core.
 	HashParallel int
-	// HashWaiting bounds the requests that wait to hash a password; further ones are
-	// refused as Overloaded. 0 means 256.
+	// HashWaiting is the maximum number of requests waiting to hash a password; further ones fail
+	// with Overloaded. 0 means 256.
 	HashWaiting int
 	// HashCost is the cost of a new password hash. The zero Cost means DefaultCost.
 	HashCost Cost
-	// SignUpsPerMinute bounds the sign-ups from one client address; 0 means no bound.
+	// SignUpsPerMinute limits the sign-ups from one client address; 0 means no limit.
 	SignUpsPerMinute int
 }
 
@@ -97,7 +98,7 @@ type Service struct {
 	signUps       *ratelimit.Limiter
 }
 
-// New returns the service. It fails only when a bound in cfg is out of range.
+// New returns the service. It fails only if a limit in cfg is out of range.
 func New(cfg Config) (*Service, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -135,13 +136,13 @@ func New(cfg Config) (*Service, error) {
 	}, nil
 }
 
-// Get returns the user of a ref, an id or @name. Here and in all lists, an account whose standing
-// is hidden does not exist.
+// Get returns the user that ref names, by id or @name. Here and in all lists, an account whose
+// standing is hidden is treated as nonexistent.
 func (s *Service) Get(ctx context.Context, ref string) (social.User, error) {
 	return schema.Confirm(ctx, func(ctx context.Context) (social.User, error) { return s.find(ctx, ref) })
 }
 
-// Resolve returns the id of the user of a ref, an id or @name.
+// Resolve returns the id of the user that ref names, by id or @name.
 func (s *Service) Resolve(ctx context.Context, ref string) (string, error) {
 	u, err := s.Get(ctx, ref)
 	return u.ID, err
@@ -166,7 +167,8 @@ func (s *Service) find(ctx context.Context, ref string) (social.User, error) {
 	return u, err
 }
 
-// Inspect returns the user of a ref whatever its standing, and its e-mail address, for moderators.
+// Inspect returns the user that ref names, whatever its standing, and its e-mail address. It is for
+// moderators.
 func (s *Service) Inspect(ctx context.Context, ref string) (u social.User, address string, err error) {
 	id, err := schema.Confirm(ctx, func(ctx context.Context) (string, error) { return s.lookUp(ctx, ref) })
 	if err != nil {
@@ -235,7 +237,7 @@ func (s *Service) List(ctx context.Context, cut social.PageRequest) (social.Page
 				return nil, fmt.Errorf("list users: %w", err)
 			}
 			if coverage.Asked == 0 || c.Answered < coverage.Answered {
-				coverage = c // the worst of the page's scans
+				coverage = c // the lowest coverage among the page's scans
 			}
 			for _, e := range entries {
 				ids = append(ids, e.Key.Sort)
@@ -256,8 +258,8 @@ func (s *Service) List(ctx context.Context, cut social.PageRequest) (social.Page
 	return page, coverage, err
 }
 
-// Delete deletes who's account, which ref must name. The account and its tokens are gone
-// at once; its name, posts and follows are removed soon after.
+// Delete deletes the account of the authenticated user, whom ref must name. The account and its
+// tokens stop working immediately; its name, posts and follows are removed soon after.
 func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) error {
 	u, err := s.own(ctx, who, ref)
 	if err != nil {
@@ -269,7 +271,7 @@ func (s *Service) Delete(ctx context.Context, who social.Identity, ref string) e
 	return nil
 }
 
-// own returns the user of ref, which must be who's own account.
+// own returns the user that ref names, which must be the authenticated user.
 func (s *Service) own(ctx context.Context, who social.Identity, ref string) (social.User, error) {
 	if who.Anonymous() {
 		return social.User{}, social.Errorf(social.Unauthenticated, "log in to change your account")

@@ -21,7 +21,7 @@ import (
 // cheap is the lowest cost that Argon2id accepts, for fast tests.
 var cheap = users.Cost{Memory: 8, Time: 1, Threads: 1}
 
-// clock is a wall clock that tests move.
+// clock is a fake wall clock.
 type clock struct {
 	mu sync.Mutex
 	at time.Time
@@ -246,7 +246,7 @@ func TestAnAbandonedClaimIsTakenOverOnceItIsOld(t *testing.T) {
 	wantKind(t, "a living claim", err, social.Conflict, "username")
 }
 
-// meeting lets two sign-ups continue only when both have found a claim abandoned.
+// barrier lets two sign-ups continue only when both have found a claim abandoned.
 type meeting struct {
 	store.Rows
 	both sync.WaitGroup

@@ -52,14 +52,15 @@ func validatePassword(field, p string) error {
 	return nil
 }
 
-// possible reports whether an account can have a password. Imported ones may be shorter than new
-// ones, and earlier builds counted the characters as they were typed, and allowed control characters.
+// possiblePassword reports whether any account could have this password. Imported passwords may be
+// shorter than new ones, and earlier builds counted the characters as typed and allowed control
+// characters.
 func possible(p string) bool {
 	return p != "" && utf8.ValidString(p) && utf8.RuneCountInString(p) <= social.MaxPassword || validatePassword("", p) == nil
 }
 
-// validatePicture accepts what a page can show safely: an https URL, or an id that cannot
-// be read as a URL of another scheme. What was uploaded here is looked at later.
+// validatePicture accepts what a page can show safely: an https URL, or an id that cannot be read
+// as a URL of another scheme. Uploaded images are checked later.
 func validatePicture(field, picture string) error {
 	if picture == "" || social.MediaOf(picture) != "" {
 		return nil
@@ -119,7 +120,7 @@ func validatePatch(p social.UserPatch) error {
 	return nil
 }
 
-// validateFields checks the lines that a user adds to the profile.
+// validateFields checks the custom fields of a profile.
 func validateFields(fields []social.ProfileField) error {
 	if len(fields) > social.MaxProfileFields {
 		return social.InvalidField("fields", "must have at most %d entries, has %d", social.MaxProfileFields, len(fields))

@@ -242,7 +242,7 @@ func (s *Service) Rotate(ctx context.Context, who social.Identity, id, key strin
 	return h.Webhook, s.change(ctx, who, id, []store.FieldValue{{ID: schema.FieldWebhookKeys, Value: schema.EncodeWebhookKeys(keys)}})
 }
 
-// write is serial, so that an act and its reversal take effect in the order in which they
+// write writes serially, so that an action and its reversal take effect in the order in which they
 // were sent, even to different nodes.
 func (s *Service) write(ctx context.Context, ms ...store.Mutation) error {
 	return s.send(ctx, store.Write{Serial: true, Mutations: ms})

@@ -30,21 +30,21 @@ const Magic = "GRAPEBAK"
 // The versions of the format. A reader refuses any other.
 const (
 	versionRows  = 1
-	versionFiles = 2 // may have the content of files
+	versionFiles = 2 // may include file content
 )
 
 // MediaType is the HTTP media type of archives and of parts of them.
 const MediaType = "application/octet-stream"
 
-// Bounds, in bytes.
+// Size limits, in bytes.
 const (
-	// MaxFrame bounds a frame.
+	// MaxFrame is the maximum size of a frame.
 	MaxFrame = frameHead + maxBody + checksumSize
-	// blockSize is the target size of a block of rows before compression. Damage costs
-	// one block, and a block fits into a request.
+	// blockSize is the target size of a block of rows before compression. Damage affects one block,
+	// and a block fits in one request.
 	blockSize = 256 << 10
-	// maxBlock bounds a block before compression. A row larger than blockSize gets a
-	// block of its own; no engine accepts a row of maxBlock.
+	// maxBlock is the maximum size of a block before compression. A row larger than blockSize gets
+	// a block of its own; no engine accepts a row as large as maxBlock.
 	maxBlock = 1 << 20
 )
 
@@ -58,8 +58,8 @@ type Header struct {
 	// Node is set if the archive contains the copies of a single node, and empty for the
 	// whole cluster.
 	Node string `cbor:"6,keyasint,omitempty"`
-	// Files is set if the archive has the content of files too. Releases before these cannot
-	// read it.
+	// Files is set if the archive also includes file content. Releases without file support cannot
+	// read such an archive.
 	Files bool `cbor:"7,keyasint,omitempty"`
 }
 
@@ -78,12 +78,12 @@ type Partition struct {
 type Summary struct {
 	Header     Header
 	Partitions int   // in the archive
-	Rows       int64 // all visible; an archive has no others
-	Blocks     int64 // of the content of files
-	Lacking    int64 // blocks that no node could give
+	Rows       int64 // an archive contains only visible rows
+	Blocks     int64 // blocks of file content
+	Lacking    int64 // blocks that no node could supply
 	Bytes      int64 // of the file
-	// Digest identifies the content: copies of one file have the same, other files do
-	// not.
+	// Digest identifies the content: it is equal for copies of one file, and differs between
+	// different files.
 	Digest string
 }
 
@@ -102,7 +102,7 @@ var (
 	ErrDamaged = errors.New("archive: the backup is damaged")
 	// ErrTruncated is wrapped, together with ErrDamaged, when the end is missing.
 	ErrTruncated = errors.New("it is truncated")
-	// ErrWriting is wrapped by errors of writing the file.
+	// ErrWriting is wrapped by errors that occur while writing the file.
 	ErrWriting = errors.New("archive: the backup cannot be written")
 	// ErrTooLarge is returned for a row that is larger than any engine accepts.
 	ErrTooLarge = errors.New("archive: a row is too large")

@@ -306,7 +306,8 @@ func TestTheContentOfFilesIsKeptAndCheckedLikeRows(t *testing.T) {
 	}
 }
 
-// released is an archive that the first release has written: an empty partition, and one with a row.
+// released is an archive written by the first release. It has one empty partition and one with a
+// row.
 const released = "R1JBUEVCQUsBAAAAAAAAAAAAIaUBAQJiYzEDAgQDBXQyMDIzLTExLTE0VDIyOjEzOjIwWkhbceZQ1FlB2g5NcXjR2oACAAAAAAAAAAAAFaMBAAIZP/8DTAEAAAAAAAAABwEDANZfq144GdZfkj/wd8OcTXkEAAAAAAABAAAAA6EBAB5krkISBAfC8Wda0oyhjaQCAAEAAAAAAAAAF6MBGUAAAhl//wNMAQAAAAAAAAAHAQMAA5+SWghAUoCHokVo839mCwMAAQAAAAEAAAAyKLUv/QAASQEAKEAAAwpyb3cgMDAwMDAxAQAAAAAAAAAHAgAAAAAAAAABBWrmeD9PAACXMYE9a+0BAWhKKnDtmvfPBAABAAAAAgAAAAOhAQEFVzr9fyzC9sEtDC5UfN1gBQAAAAAAAAAAABejAQICAQNQFGA3xVvbvv/6zWXUdtLJ/F1HV+tSueTFxPynY5pjvV0="
 
 func TestArchivesOfTheFirstReleaseAreRead(t *testing.T) {
@@ -319,7 +320,7 @@ func TestArchivesOfTheFirstReleaseAreRead(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, []store.Entry{entry(1<<14, 1, 5)}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	f, w := begin(t) // and it reads what has no files
+	f, w := begin(t) // that release can also read new archives without files
 	for id, rows := range [][]store.Entry{nil, got} {
 		if _, err := w.Add(bytes.NewReader(stream(t, store.Partition(id), rows)), store.Partition(id)); err != nil {
 			t.Fatal(err)

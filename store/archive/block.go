@@ -95,8 +95,8 @@ func unpack(d *zstd.Decoder, f frame) ([]store.Entry, error) {
 	return rows, nil
 }
 
-// Content verifies a block, encoded as in Block.Frame, and returns the content of files in it,
-// and false if it is a block of rows.
+// Content verifies a block, encoded as in Block.Frame, and returns the file content in it. It
+// returns false for a block of rows.
 func Content(encoded []byte) (data []byte, is bool, err error) {
 	f, err := parseFrame(encoded)
 	return f.body, err == nil && f.kind == kindContent, err

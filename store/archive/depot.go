@@ -5,16 +5,15 @@ import (
 	"io"
 )
 
-// Depot keeps backups under their names. It may have other files too.
+// Storage stores backups by name. It may contain other files too.
 type Depot interface {
-	// Prepare makes the depot ready for writing: it creates a missing directory, and
-	// removes what unfinished calls of Write have left of names for which ours returns
-	// true.
+	// Prepare makes the storage ready for writing. It creates a missing directory, and removes the
+	// leftovers of unfinished Write calls for names for which ours returns true.
 	Prepare(ctx context.Context, ours func(name string) bool) error
-	// Write keeps what write puts into a file. The name appears when all of it is stored
-	// durably, and not at all if anything fails.
+	// Write stores the file that write produces. The name appears only once the whole file is
+	// durable, and never if anything fails.
 	Write(ctx context.Context, name string, write func(File) error) error
-	// Open returns fs.ErrNotExist if there is nothing of that name.
+	// Open opens a backup. It returns fs.ErrNotExist if the name does not exist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 	// List returns all names that begin with a prefix, sorted, or an error.
 	List(ctx context.Context, prefix string) ([]string, error)

@@ -29,7 +29,7 @@ const (
 const (
 	frameHead    = 1 + 2 + 4 + 4
 	checksumSize = 16
-	// maxBody bounds a body: an incompressible block and some overhead.
+	// maxBody is the maximum size of a body: an incompressible block plus some overhead.
 	maxBody = maxBlock + 64<<10
 )
 

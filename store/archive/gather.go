@@ -15,19 +15,19 @@ import (
 // Progress is called with the state of a backup or a restore, never concurrently.
 type Progress func(done, total int, rows int64)
 
-// Source is a node that can give partitions.
+// Source is a node that can supply partitions.
 type Source struct {
 	Name string // for errors
 	// Has reports whether the node may have a partition.
 	Has func(store.Partition) bool
-	// Near means that the node is asked before others.
+	// Near means that the node is tried before the others.
 	Near bool
 	// Open streams a partition, in the format that Writer.Add accepts.
 	Open func(context.Context, store.Partition) (io.ReadCloser, error)
 }
 
-// rounds is how often all sources of a missing partition are asked before a backup fails,
-// with roundPause between: one may still be catching up.
+// rounds is how many times all sources of a missing partition are tried before a backup fails.
+// Rounds are roundPause apart, because a source may still be catching up.
 const (
 	rounds     = 5
 	roundPause = 2 * time.Second
@@ -36,7 +36,7 @@ const (
 // Gatherer fills an archive with partitions from several nodes.
 type Gatherer struct {
 	Sources []Source
-	// Refused reports whether an error of a source will not go away. It may be nil.
+	// Refused reports whether an error from a source is permanent. It may be nil.
 	Refused  func(error) bool
 	Progress Progress // may be nil
 
@@ -74,7 +74,7 @@ func (g *Gatherer) Fill(ctx context.Context, out *Writer, wanted []store.Partiti
 	return nil
 }
 
-// round asks, for every missing partition, the sources that may have it, one after another,
+// round requests every missing partition from the sources that may have it, one after another,
 // until one delivers it.
 func (g *Gatherer) round(ctx context.Context) error {
 	for attempt := range g.Sources {
@@ -87,8 +87,9 @@ func (g *Gatherer) round(ctx context.Context) error {
 	return nil
 }
 
-// wanted returns the missing partitions to request from a source in an attempt. Each
-// attempt spreads them over all that may have them, but for those that have a near one.
+// wanted returns the missing partitions to request from a source in an attempt. Each attempt
+// spreads the partitions over all sources that may have them, except that a near source is tried
+// first.
 func (g *Gatherer) wanted(source, attempt int) (ids []store.Partition) {
 	for id := range g.missing {
 		var able []int

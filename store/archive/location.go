@@ -7,20 +7,19 @@ import (
 	"strings"
 )
 
-// Location names a directory or, if it has a Bucket, a place in an object store that speaks
-// the S3 protocol.
+// Location is a directory or, if Bucket is set, a prefix in an S3-compatible object store.
 type Location struct {
 	Dir string
 
 	Bucket, Prefix   string // Prefix neither begins nor ends with a slash
-	Endpoint, Region string // "" for those of the environment
+	Endpoint, Region string // "" means the value from the environment
 }
 
-// s3Scheme begins the text of a Location that is no directory.
+// s3Scheme is the prefix of a Location in an object store.
 const s3Scheme = "s3://"
 
-// ParseLocation reads DIR, or s3://BUCKET/PREFIX?endpoint=URL&region=NAME, of which only
-// the bucket is required. It does not look at the disk or the network.
+// ParseLocation parses DIR or s3://BUCKET/PREFIX?endpoint=URL&region=NAME, in which only the bucket
+// is required. It does not access the disk or the network.
 func ParseLocation(s string) (Location, error) {
 	scheme, _, remote := strings.Cut(s, "://")
 	switch {
@@ -51,7 +50,8 @@ func ParseLocation(s string) (Location, error) {
 	return l, CheckEndpoint(l.Endpoint)
 }
 
-// CheckEndpoint checks the URL of an object store; "" means that of the environment.
+// CheckEndpoint validates the URL of an object store. "" is valid and means the endpoint from the
+// environment.
 func CheckEndpoint(endpoint string) error {
 	u, err := url.Parse(endpoint)
 	if endpoint != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "") {

@@ -21,7 +21,7 @@ type beginRecord struct {
 type endRecord struct {
 	Rows    int64 `cbor:"1,keyasint"`
 	Blocks  int64 `cbor:"2,keyasint,omitempty"`
-	Lacking int64 `cbor:"3,keyasint,omitempty"` // blocks that are left out
+	Lacking int64 `cbor:"3,keyasint,omitempty"` // file blocks that were omitted
 }
 
 // trailerRecord ends a file. Frames is a hash over the checksums of all frames before it,

@@ -57,13 +57,13 @@ func (w *PartitionWriter) Add(e store.Entry) error {
 	return w.flush()
 }
 
-// AddContent adds a block of the content of files.
+// AddContent adds a block of file content.
 func (w *PartitionWriter) AddContent(data []byte) error {
 	w.wrote.Blocks++
 	return w.frame(kindContent, data)
 }
 
-// LackContent notes that a block of the content of files is left out, because no node has it.
+// SkipContent records that a block of file content is omitted because no node has it.
 func (w *PartitionWriter) LackContent() { w.wrote.Lacking++ }
 
 // Close ends the partition. Readers refuse a partition that was not closed.
@@ -103,7 +103,7 @@ func (w *PartitionWriter) frame(k kind, body []byte) error {
 	return nil
 }
 
-// Block is a verified block of rows, or of the content of files, which has no rows.
+// Block is a verified block of either rows or file content.
 type Block struct {
 	Partition store.Partition
 	Rows      int
@@ -114,7 +114,7 @@ type Block struct {
 type partitionReader struct {
 	head    Partition
 	index   uint32    // of the next frame
-	read    endRecord // so far, or all of it
+	read    endRecord // counts so far, or the totals at the end
 	decoder *zstd.Decoder
 }
 

@@ -18,8 +18,8 @@ type File interface {
 	Truncate(size int64) error
 }
 
-// Settler is a File that is told when all that it has will stay: it is not truncated to
-// less. It can then pass it on.
+// Committer is a File that is notified when the data written so far is final and will not be
+// truncated. It can then send that data on.
 type Settler interface {
 	File
 	Settle() error
@@ -53,7 +53,7 @@ func NewWriter(f File, h Header) (*Writer, error) {
 // unchanged. If it fails, nothing of the partition remains in the file. The stream must
 // contain the partition want and no other.
 func (w *Writer) Add(stream io.Reader, want store.Partition) (rows int64, err error) {
-	if err := w.out.Flush(); err != nil { // so that cut drops no earlier frame
+	if err := w.out.Flush(); err != nil { // so that truncate drops no earlier frame
 		return 0, writing(err)
 	}
 	size, digest := w.size, *w.digest
@@ -66,7 +66,7 @@ func (w *Writer) Add(stream io.Reader, want store.Partition) (rows int64, err er
 	return 0, errors.Join(err, w.cut(size))
 }
 
-// settle writes what is buffered, and says that it will stay.
+// commit flushes the buffer and marks the data written so far as final.
 func (w *Writer) settle() error {
 	err := w.out.Flush()
 	if s, ok := w.file.(Settler); ok && err == nil {
@@ -108,7 +108,7 @@ func (w *Writer) copy(in *frames, want store.Partition) (read endRecord, err err
 	}
 }
 
-// cut truncates the file to an earlier size.
+// truncate truncates the file to an earlier size.
 func (w *Writer) cut(size int64) error {
 	w.out.Reset(w.file)
 	if err := w.file.Truncate(size); err != nil {
@@ -148,7 +148,7 @@ func (w *Writer) record(k kind, record any) error {
 	return w.keep(frame{raw: b})
 }
 
-// keep writes a frame unchanged.
+// writeFrame writes a frame unchanged.
 func (w *Writer) keep(f frame) error {
 	if _, err := w.out.Write(f.raw); err != nil {
 		return writing(err)

@@ -21,7 +21,7 @@ const (
 	// dataPrefix is the first byte of every stored key, so that no key is empty or collides
 	// with Badger's own, which begin with "!badger!".
 	dataPrefix = 'd'
-	// wholeKey is the last key that is written of each version.
+	// wholeKey is the last key written for each version. It marks the version as complete.
 	wholeKey = "whole"
 )
 
@@ -54,8 +54,9 @@ func (db *DB) apply(group []*store.Batch) error {
 	return nil
 }
 
-// fail refuses all further writes. A part of the last may be on disk, and a repeated sync may
-// not report the pages that the failed one dropped. Only recovery can tell what was written.
+// fail makes the engine reject all further writes. Part of the last write may be on disk, and a
+// retried sync may not report the pages that the failed one dropped. Only recovery can determine
+// what was written.
 func (db *DB) fail(cause error) error {
 	err := fmt.Errorf("badgerdb: a write failed midway, restart the node to recover: %w", cause)
 	db.failed.CompareAndSwap(nil, &err)
@@ -63,8 +64,8 @@ func (db *DB) fail(cause error) error {
 	return db.Err()
 }
 
-// turn begins the next buffer, and moves the full one to Badger meanwhile. It first waits for
-// the one before, so writers go no faster than Badger.
+// rotate starts the next buffer and moves the full one to Badger in the background. It first waits
+// for the previous move, so writers cannot outpace Badger.
 func (db *DB) turn() error {
 	db.moving.Wait()
 	if err := db.Err(); err != nil {
@@ -86,7 +87,7 @@ func (db *DB) turn() error {
 	return errors.Join(full.file.Close(), db.begin(newBuffer(full.version+1, make([]byte, bufferBytes)), full.used))
 }
 
-// begin makes an empty buffer the one that is written to.
+// begin makes an empty buffer the current one.
 func (db *DB) begin(b *buffer, previous int) error {
 	return db.patiently(func() (err error) {
 		db.journal, err = openJournal(db.dir, b, previous)
@@ -94,11 +95,13 @@ func (db *DB) begin(b *buffer, previous int) error {
 	})
 }
 
-// errInDoubt marks a failure after which only reopening tells what the manifest has.
+// errInDoubt marks a failure after which the manifest's content is unknown until the engine is
+// reopened.
 var errInDoubt = errors.New("the manifest cannot be written")
 
-// patiently repeats a step while it fails for lack of a file descriptor or of space, until the engine
-// closes. The step begins its file anew, so unlike a failed commit it leaves no doubt about what is on disk.
+// retryOnShortage retries a step while it fails for lack of file descriptors or disk space, until
+// the engine closes. The step rewrites its file from the start, so, unlike a failed commit, it
+// leaves the disk in a known state.
 func (db *DB) patiently(step func() error) error {
 	for first := true; ; first = false {
 		var what, remedy string
@@ -125,8 +128,8 @@ func (db *DB) patiently(step func() error) error {
 	}
 }
 
-// move adds a buffer to Badger as a table of level 0, durably, and whole or not at all. It is
-// sorted and has a journal already, so Badger's memory table and its log would only repeat that.
+// move adds a buffer to Badger as a level 0 table, durably and atomically. The buffer is already
+// sorted and journaled, so Badger's memtable and write-ahead log would be redundant.
 func move(to *badger.DB, l layer) error {
 	t, err := workaround.CreateTable(to, l.fill)
 	if err != nil {
@@ -141,7 +144,7 @@ func move(to *badger.DB, l layer) error {
 	return nil
 }
 
-// fill adds the last operation on each key of a layer to a table, and wholeKey.
+// fill adds the layer's last operation on each key to a table, followed by wholeKey.
 func (l layer) fill(b *table.Builder) {
 	key, version := []byte{dataPrefix}, y.KeyWithTs(nil, l.version)
 	c := cursor{layer: l, step: 1}
@@ -156,8 +159,9 @@ func (l layer) fill(b *table.Builder) {
 	b.Add(y.KeyWithTs([]byte(wholeKey), l.version), y.ValueStruct{}, 0)
 }
 
-// lastWhole returns the newest version that Badger has completely. Where there has never been a
-// journal, that is all it has; it is marked then, since a compaction may drop the newest rows.
+// lastCompleteVersion returns the newest version that is complete in Badger. In a directory that
+// has never had a journal, that is Badger's newest version. It is then marked with wholeKey, since
+// a compaction may drop the newest rows.
 func lastWhole(db *badger.DB) (uint64, error) {
 	txn := db.NewTransactionAt(db.MaxVersion(), false)
 	defer txn.Discard()
@@ -172,8 +176,8 @@ func lastWhole(db *badger.DB) (uint64, error) {
 	return txn.ReadTs(), move(db, layer{buffer: newBuffer(txn.ReadTs(), nil)})
 }
 
-// absorb moves what only the journals have to Badger, and removes them. It returns the newest
-// version.
+// recoverJournals moves the data that exists only in the journals to Badger, and removes the
+// journals. It returns the newest version.
 func absorb(db *badger.DB, dir string) (uint64, error) {
 	version, err := lastWhole(db)
 	if err != nil {
@@ -204,7 +208,7 @@ func removeJournals(dir string) error {
 	return nil
 }
 
-// stored returns the key under which Badger stores a key.
+// storedKey returns the key under which Badger stores a key.
 func stored(key []byte) []byte {
 	k := make([]byte, 0, 1+len(key))
 	return append(append(k, dataPrefix), key...)

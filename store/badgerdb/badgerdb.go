@@ -20,7 +20,7 @@ import (
 	"grapevine/store"
 )
 
-// Bounds that callers need to know.
+// Limits that callers need to know.
 const (
 	// MaxKey is the greatest length of a key, in bytes.
 	MaxKey = 60_000
@@ -28,7 +28,7 @@ const (
 	DefaultMinFreeBytes = 256 << 20
 )
 
-// maxBatch bounds a batch, and a group of batches, in bytes.
+// maxBatch is the maximum size of a batch, and of a group of batches, in bytes.
 const maxBatch = 768 << 10
 
 // Config describes where and how a DB stores its data.
@@ -54,7 +54,7 @@ type DB struct {
 	log       *slog.Logger
 	badger    *badger.DB
 	journal   *journal       // nil before the first commit
-	moving    sync.WaitGroup // a full buffer, to Badger
+	moving    sync.WaitGroup // the move of a full buffer to Badger
 	compactor *compactor
 	views     *views
 	recent    *recent
@@ -68,7 +68,7 @@ type DB struct {
 	harmed    sync.Once
 	closing   chan struct{}  // ends the workers
 	workers   sync.WaitGroup // the compactor and the scrub
-	stop      func() error   // shutDown, once
+	stop      func() error   // calls shutDown once
 }
 
 var _ store.Engine = (*DB)(nil)
@@ -133,7 +133,7 @@ func (db *DB) View(fn func(store.Snapshot) error) error {
 	}
 	s := &snapshot{state: now, db: db}
 	defer s.close()
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // a memory map that the disk cannot serve would end the process
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true)) // an I/O fault in a memory map would otherwise kill the process
 	return fn(s)
 }
 
@@ -158,7 +158,7 @@ func (db *DB) Commit(ctx context.Context, b *store.Batch) error {
 // nodes serve in its place.
 func (db *DB) Failed() <-chan struct{} { return db.halted }
 
-// Err returns why the engine has failed, nil if it has not.
+// Err returns the reason why the engine has failed, or nil if it has not.
 func (db *DB) Err() error {
 	if failure := db.failed.Load(); failure != nil {
 		return *failure
@@ -183,9 +183,9 @@ func (db *DB) Stats() store.EngineStats {
 	}
 }
 
-// Close implements store.Engine. It waits for queued commits and open views, so it must
-// not be called from within a view. If the directory has vanished or cannot be written, it
-// returns an error: the journals, where they are, have what was committed.
+// Close implements store.Engine. It waits for queued commits and open views, so it must not be
+// called from within a view. It returns an error if the directory has vanished or is not writable;
+// the journals, if they still exist, contain the committed data.
 func (db *DB) Close() error { return db.stop() }
 
 func (db *DB) shutDown() error {
@@ -201,9 +201,9 @@ func (db *DB) shutDown() error {
 	return err
 }
 
-// closeFiles moves the last buffer to Badger, and compacts the newest tables, so that a restart
-// removes overwritten and deleted data at the latest. It does neither on a disk that is full or has
-// failed.
+// closeFiles moves the last buffer to Badger and compacts the newest tables, so that overwritten
+// and deleted data is removed by the next restart at the latest. It does neither if the disk is
+// full or has failed.
 func (db *DB) closeFiles() error {
 	db.moving.Wait()
 	if db.journal == nil {

@@ -17,15 +17,15 @@ import (
 // a node which writes little needs little memory.
 const bufferBytes, idleBytes = 32 << 20, 2 << 20
 
-// buffer holds the operations that will become one version of Badger, in the order of their
-// keys. It only grows, so a state of it is a number of entries. There is one writer.
+// buffer holds the operations that will become one Badger version, in key order. It is append-only,
+// so an entry count identifies a state of the buffer. There is one writer.
 //
-// Keys with the same first four bytes form a run. Most runs are short, and most keys are the
-// last of theirs, so an insertion touches little memory. Entries have no pointers for the
-// garbage collector to follow. With one B-tree of all keys, a durable post costs an eighth more.
+// Keys with the same first four bytes form a run. Most runs are short, and most new keys sort last
+// in their run, so an insertion touches little memory. Entries contain no pointers for the garbage
+// collector to follow. With a single B-tree of all keys, a durable post costs an eighth more.
 type buffer struct {
 	version uint64
-	data    []byte // what its journal has
+	data    []byte // the content of its journal
 
 	mu      sync.RWMutex
 	entries []entry // in the order of writing
@@ -58,7 +58,7 @@ func appendOp(b []byte, op store.BatchOp) []byte {
 	return append(append(b, op.Key...), op.Value...)
 }
 
-// add enters the operations that are encoded in data[from:to], and returns the new state.
+// add indexes the operations encoded in data[from:to], and returns the new state.
 func (b *buffer) add(from, to int) layer {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -97,7 +97,8 @@ func (b *buffer) insert(e entry) {
 	b.entries = append(roomy(b.entries), e)
 }
 
-// roomy doubles a slice that is full, which append would copy many more times.
+// growIfFull doubles the capacity of a full slice. The slower growth of append would copy it many
+// more times.
 func roomy[T any](s []T) []T {
 	if len(s) < cap(s) {
 		return s
@@ -108,25 +109,26 @@ func roomy[T any](s []T) []T {
 func (b *buffer) key(e entry) []byte   { return b.data[e.key:e.value:e.value] }
 func (b *buffer) value(e entry) []byte { return slices.Clip(b.data[e.value:max(e.value, e.end)]) }
 
-// headBytes is the length of a head: what the keys of a run begin with.
+// headBytes is the length of a head: the leading bytes that all keys of a run share.
 const headBytes = 4
 
-// headOf returns the head of a key. It is wide enough for what lies before and after all heads.
+// headOf returns the head of a key. The result type is wide enough for sentinels below and above
+// all heads.
 func headOf(key []byte) int64 {
 	var head [headBytes]byte
 	copy(head[:], key)
 	return int64(binary.BigEndian.Uint32(head[:]))
 }
 
-// run has the newest entry of each of its keys, in their order. Keys lie all over the buffer, and
-// reading one costs more than many comparisons. So a search compares abbreviations, and keys only
-// where these are equal.
+// run holds the newest entry for each of its keys, in key order. Keys are scattered across the
+// buffer, and reading one costs more than many comparisons. A search therefore compares
+// abbreviations, and reads full keys only to break ties.
 type run struct {
-	prefix []byte // with which all its keys begin
+	prefix []byte // shared by all its keys
 	keys   []abbreviated
 	// With these copies, appending a key reads nothing but the run itself.
 	last uint64   // the abbreviation of its last key
-	room [40]byte // for the prefix, if that fits
+	room [40]byte // storage for the prefix, if it fits
 }
 
 type abbreviated struct {
@@ -144,7 +146,7 @@ func (r *run) abbreviate(key []byte) uint64 {
 	return binary.BigEndian.Uint64(short[:])
 }
 
-// admit shortens the prefix of a run until a key begins with it.
+// fitPrefix shortens the prefix of a run until key begins with it.
 func (r *run) admit(key []byte) {
 	if bytes.HasPrefix(key, r.prefix) {
 		return
@@ -153,7 +155,7 @@ func (r *run) admit(key []byte) {
 	for shared < len(key) && key[shared] == r.prefix[shared] {
 		shared++
 	}
-	var front [8]byte // of every abbreviation: what the prefix loses
+	var front [8]byte // the bytes cut from the prefix, which now start every abbreviation
 	lost := copy(front[:], r.prefix[shared:])
 	for i, k := range r.keys {
 		r.last = binary.BigEndian.Uint64(front[:]) | k.short>>(8*lost)
@@ -164,7 +166,8 @@ func (r *run) admit(key []byte) {
 	}
 }
 
-// search returns where a key is in a run, or would be. It looks near the end first.
+// search returns the index at which a key is, or would be, in a run. It searches near the end
+// first.
 func (b *buffer) search(r *run, key []byte) (at int, found bool) {
 	from, to := 0, len(r.keys)
 	switch bytes.Compare(key[:min(len(key), len(r.prefix))], r.prefix) {
@@ -197,7 +200,8 @@ type layer struct {
 	n int32
 }
 
-// seen returns what the layer has of the key of an entry. The caller holds mu.
+// visible returns the layer's entry for the same key as the given entry, if any. The caller holds
+// mu.
 func (l layer) seen(number int32) (entry, bool) {
 	for number >= l.n {
 		number = l.entries[number].before
@@ -256,7 +260,7 @@ func (c *cursor) next() {
 	}
 }
 
-// fill reads the entries that follow a key. In reverse, nil stands after all keys.
+// fill reads the entries that follow a key. In a reverse scan, nil sorts after all keys.
 func (c *cursor) fill(from []byte, inclusive bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -285,7 +289,7 @@ func (c *cursor) fill(from []byte, inclusive bool) {
 	}
 }
 
-// runFrom returns the first run from a head on, in the cursor's direction. It may leave out those
+// runFrom returns the first run at or after a head, in the cursor's direction. It may skip runs
 // that have no key with the prefix, and returns nil at the end.
 func (c *cursor) runFrom(from int64) (head int64, r *run) {
 	if head = headOf(c.prefix); len(c.prefix) < headBytes {
@@ -311,8 +315,8 @@ func (c *cursor) start(at int, found, inclusive bool) int {
 	return at
 }
 
-// before passes fn the rows that come before a key of a lower layer, and the row of that key if
-// this layer has replaced it. More is false once fn has said so.
+// emitUpTo calls fn with the rows that precede a key of a lower layer, and with that key's row if
+// this layer has replaced it. more is false once fn has returned false.
 func (c *cursor) before(key []byte, fn func(key, value []byte) bool) (replaced, more bool) {
 	for c.valid() && !replaced {
 		order := bytes.Compare(c.key(c.now()), key)
@@ -326,7 +330,7 @@ func (c *cursor) before(key []byte, fn func(key, value []byte) bool) (replaced, 
 	return replaced, true
 }
 
-// pass gives fn the current entry, unless that is a delete, and moves on.
+// emit calls fn with the current entry, unless it is a delete, and advances.
 func (c *cursor) pass(fn func(key, value []byte) bool) (more bool) {
 	e := c.now()
 	c.next()

@@ -13,7 +13,7 @@ import (
 	"grapevine/store"
 )
 
-// The keys begin alike for longer than an abbreviation, in several places, and end in zeros.
+// The keys have several common prefixes that are longer than an abbreviation, and end in zeros.
 func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
 	t.Parallel()
 	keys := rapid.Custom(func(t *rapid.T) string {
@@ -38,7 +38,7 @@ func TestABufferOrdersKeysHoweverMuchTheyShare(t *testing.T) {
 	})
 }
 
-// A few heads are the least and the greatest, or belong to shorter keys.
+// The heads include the smallest and largest possible, and those of keys shorter than a head.
 func TestABufferIsScannedAcrossItsRunsInBothDirections(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// maxWaiting bounds the total size of queued batches, in bytes.
+// maxWaiting is the maximum total size of queued batches, in bytes.
 const maxWaiting = 8 << 20
 
 // committer groups the batches of concurrent writers. While one group is being synced the
@@ -58,7 +58,7 @@ func (c *committer) commit(ctx context.Context, b *store.Batch) error {
 		return err
 	}
 	defer c.room.Release(size)
-	if c.claim() { // waking the committer, and being woken, takes a good part of a sync's time
+	if c.claim() { // a hand-off to the committer and back costs a large fraction of a sync
 		defer c.release()
 		return c.apply([]*store.Batch{b})
 	}
@@ -77,7 +77,7 @@ func (c *committer) commit(ctx context.Context, b *store.Batch) error {
 	}
 }
 
-// claim lets the caller apply a batch itself, if nobody else writes or waits.
+// claim lets the caller apply a batch itself if no other writer is active or queued.
 func (c *committer) claim() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -16,11 +16,12 @@ import (
 	"grapevine/store/badgerdb/internal/workaround"
 )
 
-// maxOverlap is how many tables of the next level a new table may span, or several that are compacted
-// together, so that a compaction is a bounded piece of work.
+// maxOverlap is the maximum number of next-level tables that a new table, or several tables
+// compacted together, may span. It limits the work of one compaction.
 const maxOverlap = 12
 
-// compressionRatio is about how much larger the entries of a table are than its file.
+// compressionRatio is the approximate ratio of the size of a table's entries to the size of its
+// file.
 const compressionRatio = 2
 
 var (
@@ -33,7 +34,7 @@ var (
 type compaction struct {
 	workaround.Change
 	badger     *badger.DB
-	below      []*table.Table // of the level after To, with the same keys
+	below      []*table.Table // the overlapping tables of the level after To
 	bottom     bool           // no level after To has any of these keys
 	tableBytes int64          // before compression
 }
@@ -63,8 +64,9 @@ func plan(db *badger.DB, from int) *compaction {
 	return c
 }
 
-// inTurn returns the tables of a level that follow the keys which were last compacted into the next
-// level. Going round the keys finds them where most have collected, for the same work in the next level.
+// nextTables returns the tables of a level that follow the keys last compacted into the next level.
+// Going through the keys round-robin picks the range in which the most rows have accumulated, for
+// the same work in the next level.
 func inTurn(level, next []*table.Table) []*table.Table {
 	if len(next) > 0 {
 		done := y.ParseKey(slices.MaxFunc(next, func(a, b *table.Table) int { return cmp.Compare(a.ID(), b.ID()) }).Biggest())
@@ -77,7 +79,8 @@ func inTurn(level, next []*table.Table) []*table.Table {
 	return level[:n]
 }
 
-// among returns the tables of a level after 0 that have keys between the least and the greatest of others.
+// tablesInRange returns the tables of a level that overlap the key range spanned by others. The
+// level must not be level 0.
 func among(level, others []*table.Table) []*table.Table {
 	var ends [][]byte
 	for _, t := range others {
@@ -89,8 +92,8 @@ func among(level, others []*table.Table) []*table.Table {
 	return level[first:end]
 }
 
-// write returns the new tables, which are durable and have what the views from version oldest on can
-// see. After an error nothing has changed.
+// write writes and returns the new tables. They are durable and contain everything visible to views
+// at version oldest or later. If it fails, nothing has changed.
 func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table.Table, err error) {
 	sources := []y.Iterator{table.NewConcatIterator(c.Lower, table.NOCACHE)}
 	for _, t := range c.Upper {
@@ -100,7 +103,7 @@ func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table
 	defer m.Close()
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
-		if p := recover(); p != nil { // over damage, or a memory map that the disk cannot serve
+		if p := recover(); p != nil { // caused by damage, or by an I/O fault in a memory map
 			err = fmt.Errorf("%w: %v", errUnreadable, p)
 		}
 		if err != nil {
@@ -126,9 +129,9 @@ func (c *compaction) write(oldest uint64, stop <-chan struct{}) (tables []*table
 	return tables, syncDir(c.badger.Opts().Dir)
 }
 
-// fill adds the next entries to a table. The versions of a key stay together. A table ends where
-// one of the next level does, unless that doubles its size: one that two tables reach into is
-// rewritten for each.
+// fill adds the next entries to a table. The versions of a key stay together. A table ends at a
+// table boundary of the next level, unless that would double its size, because a next-level table
+// that overlaps two tables is rewritten for each.
 func (c *compaction) fill(b *table.Builder, m *merge) {
 	for size, spanned := int64(0), 0; m.Valid(); m.skip() {
 		key, value := m.Key(), m.Value()
@@ -150,7 +153,7 @@ func (c *compaction) fill(b *table.Builder, m *merge) {
 	}
 }
 
-// install puts the new tables in the place of the old.
+// install replaces the old tables with the new ones.
 func (c *compaction) install(tables []*table.Table) error {
 	return workaround.Replace(c.badger, c.Change, tables)
 }
@@ -161,12 +164,12 @@ type merge struct {
 	oldest uint64 // no view reads an earlier version
 	bottom bool   // no other table has earlier versions, so a deletion has nothing to hide
 
-	last    []byte // the key and version that was looked at last
+	last    []byte // the key and version last examined
 	settled bool   // every view sees that version or a later one
 	newKey  bool   // the entry is the first of its key
 }
 
-// skip passes the entries that no view needs.
+// skip advances past the entries that no view needs.
 func (m *merge) skip() {
 	for ; m.Valid(); m.Next() {
 		if m.newKey = !y.SameKey(m.Key(), m.last); !m.newKey && m.settled {

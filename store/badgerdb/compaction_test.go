@@ -71,7 +71,7 @@ func (m model) moveSome(t *testing.T, db *badger.DB, version uint64, random *ran
 	t.Helper()
 	next, first, keys := maps.Clone(m), random.IntN(500), 1+random.IntN(500)
 	must(t, move(db, layerOf(version, random.IntN(120), func(int) store.BatchOp {
-		key := fmt.Sprint(first + random.IntN(keys)) // some begin with others
+		key := fmt.Sprint(first + random.IntN(keys)) // some keys are prefixes of others
 		if random.IntN(4) == 0 {
 			delete(next, key)
 			return store.BatchOp{Key: []byte(key), Delete: true}
@@ -175,7 +175,7 @@ func TestACompactionThatIsStoppedOrKilledLosesNothing(t *testing.T) {
 	must(t, err)
 	written := copyOf(t, dir)
 	for _, old := range slices.Concat(c.Upper, c.Lower) {
-		old.IncrRef() // as by a reader
+		old.IncrRef() // as a reader would
 		defer old.DecrRef()
 	}
 	must(t, c.install(tables))
@@ -331,12 +331,12 @@ func TestWritersSlowDownBeforeLevel0IsFull(t *testing.T) {
 		defer func() { must(t, db.Close()) }()
 		synctest.Wait()
 		rouse := db.compactor.added
-		db.compactor.added = nil // it learns of no table
+		db.compactor.added = nil // the compactor is not notified of new tables
 		var b store.Batch
 		b.Put([]byte("k"), make([]byte, 256<<10))
 		timeOf1MiB := func() time.Duration {
 			var start time.Time
-			for i := range 3 + 4 { // the first may use what was saved up
+			for i := range 3 + 4 { // the first commits may use the limiter's burst
 				if i == 3 {
 					start = time.Now()
 				}
@@ -365,7 +365,7 @@ func TestWritersSlowDownBeforeLevel0IsFull(t *testing.T) {
 	})
 }
 
-// lines is a log that drops what its channel has no room for.
+// lines is a log that drops lines when its channel is full.
 type lines chan string
 
 func (l lines) Write(p []byte) (int, error) {

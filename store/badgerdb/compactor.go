@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// mostLevel0 is the number of tables in level 0 from which moves wait for the compactor: a read
-	// looks into each.
+	// maxLevel0 is the number of level 0 tables at which moves wait for the compactor, since a read
+	// must check each of them.
 	mostLevel0 = 15
-	// With slowLevel0 tables in level 0, commits are held to slowBytes a second, and with each further
-	// table to half as many. That stretches the way to mostLevel0 over a minute and a half.
+	// With slowLevel0 tables in level 0, commits are throttled to slowBytes per second, and each
+	// further table halves the rate. Reaching maxLevel0 then takes about a minute and a half.
 	slowLevel0, slowBytes = 11, 16 << 20
 	// compactAgain is the pause after a compaction whose tables could not be written.
 	compactAgain = 5 * time.Second
@@ -24,8 +24,8 @@ const (
 // compactor runs the compactions of an engine, one at a time.
 type compactor struct {
 	db    *DB
-	added chan struct{} // a table, to level 0
-	brake *rate.Limiter // of the bytes of commits
+	added chan struct{} // signalled when a table is added to level 0
+	brake *rate.Limiter // throttles committed bytes
 
 	mu      sync.Mutex
 	drained sync.Cond // level 0 has become smaller, or the compactor has ended
@@ -38,7 +38,7 @@ func newCompactor(db *DB) *compactor {
 	return c
 }
 
-// run compacts what is due, until the engine closes or fails.
+// run runs compactions as they become due, until the engine closes or fails.
 func (c *compactor) run() {
 	defer c.tell(true)
 	for c.db.Err() == nil {
@@ -72,7 +72,7 @@ func (c *compactor) tell(ended bool) {
 	c.adjust()
 }
 
-// adjust sets the brake by the size of level 0. The caller holds mu.
+// adjust sets the rate limit according to the size of level 0. The caller holds mu.
 func (c *compactor) adjust() {
 	limit := rate.Inf
 	if over := min(len(workaround.Tables(c.db.badger, 0)), mostLevel0) - slowLevel0; over >= 0 && !c.ended {
@@ -84,13 +84,13 @@ func (c *compactor) adjust() {
 	c.brake.SetLimit(limit)
 }
 
-// pace holds up a group of commits while compaction is behind, for less than a second.
+// throttle delays a group of commits, by less than a second, while compaction is behind.
 func (c *compactor) pace(bytes int) {
 	now := time.Now()
 	time.Sleep(c.brake.ReserveN(now, bytes).DelayFrom(now))
 }
 
-// awaitRoom returns when level 0 may get another table.
+// awaitRoom waits until level 0 has room for another table.
 func (c *compactor) awaitRoom() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,7 +99,7 @@ func (c *compactor) awaitRoom() {
 	}
 }
 
-// wake says that level 0 has got a table.
+// wake notifies the compactor that a table was added to level 0.
 func (c *compactor) wake() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -20,7 +20,7 @@ var ErrDamaged = errors.New("the data directory is damaged")
 const remedy = "move it away and restart with --join and the gossip address of another node, from which this node will copy its data; if there is no " +
 	"other node, restore a backup (grapevine restore)"
 
-// harm returns why the engine refuses reads, nil if it does not.
+// damageErr returns the error with which the engine rejects reads, or nil if it accepts them.
 func (db *DB) harm() error {
 	select {
 	case <-db.damaged:
@@ -30,8 +30,8 @@ func (db *DB) harm() error {
 	}
 }
 
-// damage stops the engine after a table could not be read. It reads all tables again to tell damage
-// from a failed read, and returns an error that says which it was.
+// damage stops the engine after a table could not be read. It rereads all tables to distinguish
+// damage from a failed read, and returns an error that says which it was.
 func (db *DB) damage(cause error) error {
 	db.harmed.Do(func() {
 		for _, t := range db.allTables() {
@@ -54,9 +54,9 @@ func (db *DB) refuseAll(err error) {
 	db.log.Error("the engine refuses reads and writes", "error", err)
 }
 
-// recovered turns a panic during a read into damage. Badger panics over bytes that it
-// cannot decode, and the memory map over a disk that cannot be read. A panic in the
-// caller's function (calling is set) is passed on.
+// recoverPanic treats a panic during a read as damage. Badger panics on bytes that it cannot
+// decode, and a memory map faults when the disk cannot be read. A panic in the caller's function
+// (calling is set) is propagated.
 func (db *DB) recovered(calling *bool, err *error) {
 	if *calling {
 		return
@@ -66,8 +66,8 @@ func (db *DB) recovered(calling *bool, err *error) {
 	}
 }
 
-// discard ends a transaction. After a panic in Badger an iterator may still be open,
-// about which Badger panics again.
+// discard ends a transaction. After a panic in Badger an iterator may still be open, which makes
+// Badger panic again.
 func (db *DB) discard(txn *badger.Txn) {
 	defer func() {
 		if p := recover(); p != nil && db.harm() == nil {

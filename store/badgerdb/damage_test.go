@@ -329,7 +329,7 @@ func TestACompactionThatCannotCreateATableLosesNothing(t *testing.T) {
 	dir := filled(t, 2000, true)
 	db := open(t, dir)
 	last, _ := table.ParseFileID(tablesOf(t, dir)[0])
-	if err := os.Mkdir(table.NewFilename(last+2, dir), 0o700); err != nil { // the one before is the buffer's
+	if err := os.Mkdir(table.NewFilename(last+2, dir), 0o700); err != nil { // last+1 is used for the buffer's table
 		t.Fatal(err)
 	}
 	if err := closeAfterWrite(t, db); !errors.Is(err, fs.ErrExist) {

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setDirect says whether writes to a file bypass the system's cache, and reports whether that had an
-// effect. They stay synced.
+// setDirect sets whether writes to a file bypass the page cache, and reports whether that had an
+// effect. Writes remain synchronous.
 func setDirect(f *os.File, direct bool) bool {
 	flags := 0
 	if direct {

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// Memory that is not aligned is refused by disks, as blocks are that are too small for them.
+// Disks reject direct writes from unaligned memory, just as they reject blocks that are too small.
 func TestAJournalIsSyncedAndWholeWhetherOrNotTheDiskTakesItDirectly(t *testing.T) {
 	t.Parallel()
 	for _, askew := range []int{0, 1} {

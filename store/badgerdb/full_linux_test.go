@@ -69,8 +69,8 @@ func TestADiskThatFillsUpIsReadAndIsWrittenAgainWhenThereIsSpace(t *testing.T) {
 	}
 }
 
-// The engine fills the disk by itself, and goes on compacting when it refuses writes. Only
-// what compactions need is kept free.
+// The engine itself fills the disk, and keeps compacting while it rejects writes. Only the space
+// that compactions need is kept free.
 func TestADiskFullOfAcknowledgedWritesKeepsThemAll(t *testing.T) {
 	t.Parallel()
 	disk := badgerdb.SmallDisk(t, "360m")
@@ -135,7 +135,7 @@ func TestADiskFullOfAcknowledgedWritesKeepsThemAll(t *testing.T) {
 		}
 	}
 	check()
-	if err := db.Close(); err != nil { // it compacts
+	if err := db.Close(); err != nil { // Close compacts
 		t.Fatal(err)
 	}
 	if db, err = badgerdb.Open(t.Context(), cfg); err != nil {

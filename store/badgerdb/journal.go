@@ -21,19 +21,19 @@ import (
 	"grapevine/store/badgerdb/internal/workaround"
 )
 
-// A journal is the copy of a buffer on disk: a sequence of records, one for each sync. A record
-// is a checksum of its remainder (4 bytes, CRC-32C), the length of its body (4), the journal's
-// salt (8), and the body. The first body is the buffer's version (8) and the length of the
-// previous journal (4); the others are operations.
+// A journal is the on-disk copy of a buffer: a sequence of records, one per sync. A record is a
+// checksum of the rest of the record (4 bytes, CRC-32C), the length of its body (4), the journal's
+// salt (8), and the body. The first body is the buffer's version (8) and the length of the previous
+// journal (4); the others are operations.
 //
-// Two files take turns and are overwritten in place: a sync then changes no metadata of the file
-// system. The random salt tells records from those of an earlier turn, and from anything that a
-// user may have put into a value.
+// Two files alternate and are overwritten in place, so that a sync changes no file system metadata.
+// The random salt distinguishes records from those of the file's earlier uses, and from anything
+// that a user may have put into a value.
 const (
 	saltAt       = 8
 	recordHeader = 16
 	journalStart = recordHeader + 12
-	// journalStep is by how much a file grows in its first turn.
+	// journalStep is the increment by which a file grows during its first use.
 	journalStep = 256 << 10
 	// journalBlock is the unit of direct writes.
 	journalBlock = 4 << 10
@@ -45,12 +45,13 @@ func journalName(version uint64) string { return fmt.Sprintf("JOURNAL%d", versio
 type journal struct {
 	*buffer
 	file   *os.File
-	direct bool // writes bypass the system's cache
+	direct bool // writes bypass the page cache
 	used   int  // bytes of the buffer's data
 	room   int  // length of the file
 }
 
-// openJournal begins the journal of an empty buffer. Badger must have the version that had the file before.
+// openJournal starts the journal of an empty buffer. The version that last used the file must
+// already be in Badger.
 func openJournal(dir string, b *buffer, previous int) (*journal, error) {
 	f, err := os.OpenFile(filepath.Join(dir, journalName(b.version)), os.O_WRONLY|os.O_CREATE|unix.O_DSYNC, 0o600)
 	if err != nil {
@@ -80,13 +81,13 @@ func syncDir(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// fits reports whether there is room for batches whose sizes add up to size. Those of little
-// operations would leave room for more of them than a buffer can insert quickly.
+// fits reports whether there is room for batches of the given total size. It also limits the number
+// of entries, since more small operations would fit than a buffer can insert quickly.
 func (j *journal) fits(size int) bool {
 	return j.used+recordHeader+size <= len(j.data) && len(j.entries) < len(j.data)/64
 }
 
-// write makes batches that fit durable, and returns the state of the buffer with them.
+// write makes batches durable and returns the buffer's new state. The batches must fit.
 func (j *journal) write(group []*store.Batch) (layer, error) {
 	at := j.used
 	record := j.data[at : at+recordHeader]
@@ -102,13 +103,14 @@ func (j *journal) write(group []*store.Batch) (layer, error) {
 		clear(j.data[j.used:end])
 		j.room = end
 	}
-	// After the sync the record would have left the processor's cache. No view sees it yet.
+	// Index the record now: after the sync it would no longer be in the CPU cache. No view sees it
+	// yet.
 	written := j.add(at+recordHeader, j.used)
 	return written, j.sync(at, end)
 }
 
-// sync writes the blocks in which a part of the data lies, as the system's cache would. If the file
-// system or the disk does not take them directly, they go through that cache from then on.
+// sync writes the whole blocks that contain data[from:to], as the page cache would. If the file
+// system or the disk rejects direct I/O, it uses the page cache from then on.
 func (j *journal) sync(from, to int) error {
 	from, to = from/journalBlock*journalBlock, min((to+journalBlock-1)/journalBlock*journalBlock, len(j.data))
 	_, err := j.file.WriteAt(j.data[from:to], int64(from))
@@ -130,7 +132,8 @@ func (j *journal) seal(record []byte) {
 	j.used += len(record)
 }
 
-// recordEnd returns where the record at an offset of a journal ends, if a whole one is there.
+// recordEnd returns the end of the record at an offset of a journal, and whether that record is
+// complete.
 func recordEnd(data []byte, at int) (end int, whole bool) {
 	if at+recordHeader > len(data) || !bytes.Equal(data[at+saltAt:at+recordHeader], data[saltAt:recordHeader]) {
 		return 0, false
@@ -149,7 +152,7 @@ func hasJournal(dir string, version uint64) (bool, error) {
 	return whole && end == journalStart && binary.BigEndian.Uint64(data[recordHeader:]) == version, err
 }
 
-// readJournals returns the buffers of the versions after one, oldest first.
+// readJournals returns the buffers of the versions after the given one, oldest first.
 func readJournals(dir string, after uint64) (layers []layer, err error) {
 	var buffers []*buffer
 	for turn := range uint64(2) {
@@ -179,8 +182,9 @@ func readJournals(dir string, after uint64) (layers []layer, err error) {
 	return layers, nil
 }
 
-// replay enters the records of a buffer that was read from its journal. A crash may have left
-// the last incomplete. If another was begun after that one, it had been synced, and is damaged.
+// replay indexes the records of a buffer that was read from its journal. A crash may have left the
+// last record incomplete. If another record follows an invalid one, the invalid one had been
+// synced, so it is damaged.
 func replay(b *buffer) (l layer, length int, err error) {
 	l, length = layer{buffer: b}, journalStart
 	for end, whole := recordEnd(b.data, length); whole; end, whole = recordEnd(b.data, length) {

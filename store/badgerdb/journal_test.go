@@ -50,7 +50,8 @@ func keysOf(t *testing.T, db *DB) (keys string) {
 	return keys
 }
 
-// turnSlowly begins the next buffer, and holds up the move of the last until finish is called.
+// rotateSlowly starts the next buffer, and delays the move of the previous one until finish is
+// called.
 func turnSlowly(t *testing.T, db *DB) (finish func()) {
 	t.Helper()
 	db.compactor.mu.Lock()
@@ -95,7 +96,7 @@ func (m model) change(t *testing.T, db *DB, random *rand.Rand) model {
 	return next
 }
 
-// compare reads a snapshot at random.
+// compare checks random reads of a snapshot against the model.
 func (m model) compare(s store.Snapshot, random *rand.Rand) error {
 	keys := slices.Sorted(maps.Keys(m))
 	for range 60 {
@@ -159,7 +160,7 @@ func TestManyTimesWhatABufferHoldsIsKept(t *testing.T) {
 func TestACrashWhileABufferMovesLosesNothingAndAGapIsNoticed(t *testing.T) {
 	t.Parallel()
 	db := opened(t, t.TempDir())
-	puts(t, db, "a", "b", "X") // the last record is not overwritten in the next turn of its file
+	puts(t, db, "a", "b", "X") // the last record is not overwritten when its file is reused
 	turnSlowly(t, db)()
 	var b store.Batch
 	b.Delete([]byte("X"))

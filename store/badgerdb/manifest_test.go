@@ -35,7 +35,7 @@ func TestATornManifestIsRepairedUnlessRowsWouldBeLost(t *testing.T) {
 			dir := copyOf(t, db.dir)
 			must(t, os.WriteFile(manifest(dir), slices.Concat(before, tail), 0o600))
 
-			// Without the journal, the record had been durable.
+			// Without the journal, the torn record must have been durable.
 			journal := filepath.Join(dir, journalName(1))
 			must(t, os.Rename(journal, journal+".away"))
 			_, err := Open(t.Context(), Config{Dir: dir, MinFreeBytes: 1})

@@ -15,8 +15,8 @@ import (
 	"grapevine/store/badgerdb/internal/workaround"
 )
 
-// memTable is the size of Badger's memory table, in bytes. It stays empty, but a directory of
-// format 1 may have the logs of full ones.
+// memTable is the size of Badger's memtable, in bytes. The memtable stays empty, but a format 1
+// directory may contain the logs of full ones.
 const memTable = 8 << 20
 
 // openBadger opens Badger in managed mode: each buffer becomes a version.
@@ -27,13 +27,13 @@ func openBadger(cfg Config) (*badger.DB, error) {
 	logs, _ := fs.Glob(os.DirFS(cfg.Dir), "*.mem") // the pattern is valid
 	db, err := badger.OpenManaged(badgerOptions(cfg))
 	if err == nil && len(logs) > 0 {
-		// What they have must be in tables before later ones are added: a compaction would drop
-		// the deletion of a row that it does not see.
+		// The logs' rows must be in tables before newer tables are added. Otherwise a compaction
+		// would drop the tombstone of a row that it cannot see.
 		if err = db.Close(); err == nil {
 			db, err = badger.OpenManaged(db.Opts())
 		}
 	}
-	if err != nil { // the files have passed the preflight, so this is no damage
+	if err != nil { // the files passed the preflight check, so this is not damage
 		return nil, fmt.Errorf("badgerdb: open %s: %w", cfg.Dir, err)
 	}
 	return db, nil
@@ -51,9 +51,9 @@ func badgerOptions(cfg Config) badger.Options {
 	o.NumMemtables = 2
 	o.BlockCacheSize = 16 << 20
 	o.IndexCacheSize = 8 << 20
-	o.NumCompactors = 0 // compactor.go compacts, and holds up moves
+	o.NumCompactors = 0 // compactor.go runs compactions and delays moves
 	o.NumLevelZeroTablesStall = math.MaxInt
-	o.NumLevelZeroTables = 8 // these three rewrite a row less often than the defaults
+	o.NumLevelZeroTables = 8 // these three cause fewer rewrites of a row than the defaults
 	o.BaseLevelSize = 160 << 20
 	o.LevelSizeMultiplier = 6
 	o.Compression = options.Snappy
@@ -62,7 +62,7 @@ func badgerOptions(cfg Config) badger.Options {
 	return o
 }
 
-// explain adds what to do to an error of the preflight or of recovery.
+// explain adds advice to an error from the preflight check or from recovery.
 func explain(dir string, err error) error {
 	switch {
 	case errors.Is(err, workaround.ErrLocked):

@@ -13,18 +13,19 @@ const (
 	recentBytes  = 488 // of a key and its value
 )
 
-// recent has Badger's last short answers. Many reads are of a row that is checked for every
-// write, or of a list that is empty, and Badger needs an iterator over all its levels for each.
-// A version never changes, so an answer holds for as long as its version is asked for.
+// recent caches the small results of recent Badger lookups. Many reads are of a row that is checked
+// for every write, or of an empty list, and for each Badger needs an iterator over all its levels.
+// A version never changes, so a result stays valid for lookups at the same version.
 type recent [recentPlaces]place
 
-// question asks a version of Badger for a key or, with prefix, whether any begins with it.
+// lookup is a query of one Badger version: for a key or, if prefix is set, for whether any key
+// begins with it.
 type question struct {
 	version uint64
 	prefix  bool
 }
 
-// place has no pointers, so the garbage collector does not look at it.
+// recentEntry is one cached result. It has no pointers, so the garbage collector does not scan it.
 type place struct {
 	mu       sync.Mutex
 	version  uint64
@@ -36,7 +37,7 @@ type place struct {
 
 func (r *recent) of(key []byte) *place { return &r[xxh3.Hash(key)%recentPlaces] }
 
-// get returns a copy of the answer, if that is known.
+// get returns a copy of the result, if it is cached.
 func (p *place) get(q question, key []byte) (value []byte, exists, known bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,7 +48,7 @@ func (p *place) get(q question, key []byte) (value []byte, exists, known bool) {
 	return bytes.Clone(p.data[p.key:p.end]), true, true
 }
 
-// found notes an answer.
+// set caches a result.
 func (p *place) found(q question, key, value []byte, exists bool) {
 	if len(key)+len(value) > recentBytes {
 		return

@@ -10,8 +10,8 @@ import (
 	"grapevine/store"
 )
 
-// There are enough keys for some to share a place among the recent ones, and values that do
-// not fit one.
+// There are enough keys for some to collide in the recent cache, and some values are too large for
+// it.
 func TestEveryViewGetsItsOwnVersionWhateverOthersReadAndWrite(t *testing.T) {
 	t.Parallel()
 	const keys = 600

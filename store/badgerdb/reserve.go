@@ -8,10 +8,11 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// reserve returns how many bytes the engine may still write after commits are refused. It then
-// moves the last buffers, and goes on compacting. A compaction writes its result before
-// it removes what it has read, which a view may keep during the next. So there is room for two: one
-// of level 0 into the base level, and one of other tables into those that overlap them.
+// reserve returns how many bytes the engine may still write after it starts rejecting commits. It
+// then moves the last buffers and keeps compacting. A compaction writes its output before it
+// removes its input, which a view may keep alive during the next compaction. The reserve therefore
+// covers two compactions: one of level 0 into the base level, and one of other tables into those
+// that overlap them.
 func reserve(tables []badger.TableInfo, base int) uint64 {
 	levels := map[int][]badger.TableInfo{}
 	bytesOf := map[int]uint64{}
@@ -26,14 +27,14 @@ func reserve(tables []badger.TableInfo, base int) uint64 {
 		}
 		below := slices.SortedFunc(slices.Values(levels[level+1]), func(a, b badger.TableInfo) int { return bytes.Compare(a.Left, b.Left) })
 		largest = max(largest, mostInTurn(tables)+mostInTurn(below))
-		for _, t := range tables { // one alone may overlap any number
+		for _, t := range tables { // a single table may overlap any number of tables
 			largest = max(largest, uint64(t.OnDiskSize)+overlapping(below, t))
 		}
 	}
 	return minOpenBytes + bytesOf[0] + bytesOf[base] + largest
 }
 
-// mostInTurn returns the size of the maxOverlap largest tables of a level.
+// largestTablesSize returns the total size of the maxOverlap largest tables of a level.
 func mostInTurn(level []badger.TableInfo) (size uint64) {
 	bySize := slices.SortedFunc(slices.Values(level), func(a, b badger.TableInfo) int { return cmp.Compare(b.OnDiskSize, a.OnDiskSize) })
 	for _, t := range bySize[:min(len(bySize), maxOverlap)] {
@@ -42,8 +43,8 @@ func mostInTurn(level []badger.TableInfo) (size uint64) {
 	return size
 }
 
-// overlapping returns the size of the tables of a level, in the order of their keys, that
-// share keys with t.
+// overlapping returns the total size of the tables of a level that overlap t. level must be in key
+// order.
 func overlapping(level []badger.TableInfo, t badger.TableInfo) (size uint64) {
 	first, _ := slices.BinarySearchFunc(level, t.Left, func(a badger.TableInfo, left []byte) int { return bytes.Compare(a.Right, left) })
 	for _, other := range level[first:] {
@@ -55,7 +56,7 @@ func overlapping(level []badger.TableInfo, t badger.TableInfo) (size uint64) {
 	return size
 }
 
-// reserve returns what the engine may write by itself at present.
+// reserve returns how many bytes the engine's background work may currently write.
 func (db *DB) reserve() uint64 {
 	base := 0
 	for _, l := range db.badger.Levels() {

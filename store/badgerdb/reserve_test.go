@@ -17,7 +17,7 @@ func TestWhatCompactionsMayWriteIsReserved(t *testing.T) {
 		table(5, "a", "b", 100), table(5, "c", "k", 200), table(5, "l", "m", 400),
 		table(6, "a", "e", 1000), table(6, "f", "k", 2000), table(6, "l", "z", 4000),
 	}
-	// The greatest of the others merges level 5 into level 6.
+	// The largest of the other compactions merges level 5 into level 6.
 	if got, want := reserve(all, 4), uint64(minOpenBytes+1+2+10+20+700+7000); got != want {
 		t.Errorf("got %d, want %d", got, want)
 	}

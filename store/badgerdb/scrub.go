@@ -63,7 +63,8 @@ func (db *DB) allTables() (tables []*table.Table) {
 	return tables
 }
 
-// verify checks the file of a table. Badger empties that file after a compaction, which is no error.
+// verify checks the file of a table. Badger empties that file after a compaction, which is not an
+// error.
 func (db *DB) verify(t *table.Table) error {
 	_, err := workaround.VerifyTable(db.dir, t.ID(), t.CompressionType())
 	if err != nil && !slices.Contains(db.allTables(), t) {

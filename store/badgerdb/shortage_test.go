@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The limit is that of the process, so this test runs alone.
+// The limit applies to the whole process, so this test runs alone.
 func TestAShortageOfFileDescriptorsOnlyHoldsWritesUp(t *testing.T) {
 	log := make(lines, 2)
 	db, err := Open(t.Context(), Config{Dir: t.TempDir(), MinFreeBytes: 1, Log: slog.New(slog.NewTextHandler(log, nil))})
@@ -49,7 +49,8 @@ func limited(t *testing.T, resource int, n uint64, fn func()) {
 	fn()
 }
 
-// refusedFor checks that opening dir fails, names the cause, and does not speak of damage.
+// refusedFor checks that opening dir fails with an error that names the cause and does not mention
+// damage.
 func refusedFor(t *testing.T, dir string, cause syscall.Errno) {
 	t.Helper()
 	_, err := Open(t.Context(), Config{Dir: dir, MinFreeBytes: 1})
@@ -58,7 +59,7 @@ func refusedFor(t *testing.T, dir string, cause syscall.Errno) {
 	}
 }
 
-// The limits are those of the process, so this test runs alone.
+// The limits apply to the whole process, so this test runs alone.
 func TestALimitOfTheProcessIsNotCalledDamage(t *testing.T) {
 	db := opened(t, t.TempDir())
 	puts(t, db, "a")

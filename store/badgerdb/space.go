@@ -17,27 +17,27 @@ const minOpenBytes = 3 * bufferBytes
 // watermark makes the engine read-only before the file system is full. A write that
 // fails midway would stop it until a restart, which needs space too.
 type watermark struct {
-	min     uint64                 // bytes that must be free for writes, at least
+	min     uint64                 // minimum free bytes required for writes
 	measure func() (uint64, error) // bytes that are free
-	// reserve returns the bytes that the engine may write by itself, which must be free
-	// too. Nil means none.
+	// reserve returns the bytes that the engine's background work may write, which must also be
+	// free. Nil means none.
 	reserve func() uint64
 
 	mu       sync.Mutex
 	readOnly bool
 	need     uint64 // the greater of min and reserve(), 0 before the first check
-	written  int    // bytes since need was determined
+	written  int    // bytes written since need was computed
 }
 
-// wrote notes that writes were accepted.
+// wrote records that writes were accepted.
 func (w *watermark) wrote(bytes int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.written += bytes
 }
 
-// update determines the need again if it can have changed much: it grows by what is
-// written, and shrinks while writes are refused.
+// update recomputes need if it may have changed much: it grows with the data written, and shrinks
+// while writes are rejected.
 func (w *watermark) update() {
 	if w.need > 0 && !w.readOnly && w.written < memTable {
 		return
@@ -48,16 +48,16 @@ func (w *watermark) update() {
 	}
 }
 
-// needed returns the need as of the last check.
+// needed returns the required free space as of the last check.
 func (w *watermark) needed() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.need
 }
 
-// check returns the free space, in bytes, and whether writes must be refused. Once free
-// space has fallen below the need, writes are allowed again when it exceeds the need by an
-// eighth. If it cannot be measured, it counts as 0.
+// check returns the free space, in bytes, and whether writes must be rejected. Once free space has
+// fallen below the required amount, writes are allowed again when it exceeds that amount by an
+// eighth. Free space that cannot be measured counts as 0.
 func (w *watermark) check() (free uint64, readOnly bool) {
 	free, err := w.measure()
 	if err != nil {

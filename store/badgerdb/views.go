@@ -75,7 +75,7 @@ func (v *views) moved(version uint64) {
 	}
 }
 
-// oldest returns the oldest version that any view reads, now or later. What was overwritten before
+// oldest returns the oldest version that any current or future view reads. Data overwritten before
 // it is no longer needed, nor are its buffer and earlier ones.
 func (v *views) oldest() uint64 {
 	v.mu.Lock()

@@ -1,5 +1,6 @@
-// Package blocks keeps the content of files: blocks of bytes, named by their hash, on the disks
-// of the nodes that own the slot of that name. DESIGN.md has its promises and its reasons.
+// Package blocks stores file content as blocks of bytes. A block is identified by its hash and
+// stored on the disks of the nodes that own the hash's slot. DESIGN.md explains the guarantees and
+// the design.
 package blocks
 
 import (
@@ -29,20 +30,20 @@ type Config struct {
 	// Serves reports whether this node owns a partition and has caught up with its rows.
 	Serves func(store.Partition) bool
 	Alive  func(p2p.NodeID) bool
-	// Order returns nodes in the order in which to ask them, the healthiest first.
+	// Order sorts nodes in the order in which to try them, healthiest first.
 	Order func([]p2p.NodeID) []p2p.NodeID
-	// Used returns blocks that rows on this node use, in the order of their names and from one
-	// on, and whether there are more after them.
+	// Used returns the blocks that rows on this node reference, in ID order starting at from, and
+	// whether more follow.
 	Used func(from store.BlockID, limit int) (used []store.BlockID, more bool, err error)
 	// Reserve returns the free space that this node's rows need, in bytes. Blocks leave twice as
-	// much. Default: none.
+	// much free. Default: none.
 	Reserve func() uint64
 	Log     *slog.Logger          // default: none
 	Metrics prometheus.Registerer // default: not registered
 }
 
-// Store is a node's part of the blocks. It implements store.Blocks and is safe for concurrent
-// use.
+// Store is one node's part of the block store. It implements store.Blocks and is safe for
+// concurrent use.
 type Store struct {
 	cfg     Config
 	self    p2p.NodeID
@@ -51,20 +52,21 @@ type Store struct {
 	kicks   chan struct{} // wake Run
 
 	missing atomic.Int64 // see Missing
-	behind  atomic.Bool  // a block could not be fetched when its use became known
+	behind  atomic.Bool  // a block must be fetched or repaired, so Run should start a pass soon
 
 	unreadable unreadable
 
 	mu     sync.Mutex
-	leave  *ring.Ring // the placement after this node has left, if it is to
+	leave  *ring.Ring // the placement after this node has left; nil unless it is leaving
 	wanted look
-	calls  int  // for other looks than the one before
-	done   bool // a pass that began after the first call for it has done everything
+	calls  int  // counts the changes of wanted
+	done   bool // a pass that started after wanted was set has completed
 }
 
 var _ store.Blocks = (*Store)(nil)
 
-// New returns a Store and registers its handlers with the transport. Run keeps its promises.
+// New returns a Store and registers its handlers with the transport. The package's guarantees hold
+// only while Run is running.
 func New(cfg Config) *Store {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -82,12 +84,12 @@ func New(cfg Config) *Store {
 	return s
 }
 
-// measure finds out how much free space to leave.
+// updateReserve recomputes how much space to leave free.
 func (s *Store) measure() { s.reserve.Store(2 * s.cfg.Reserve()) }
 
-// nodes returns the nodes to ask about a partition: its owners, and then the others, which may
-// keep its blocks as long as owners are out of reach. The best comes first: this node if it is
-// an owner, then the healthiest.
+// nodes returns the nodes to try for a partition: its owners, followed by the other nodes, which
+// may hold its blocks while owners are unreachable. This node comes first if it is an owner, then
+// the healthiest.
 func (s *Store) nodes(r *ring.Ring, p store.Partition) []p2p.NodeID {
 	owners := slices.Clone(s.cfg.Order(r.Owners(p)))
 	slices.SortStableFunc(owners, func(a, b p2p.NodeID) int { return s.rank(a) - s.rank(b) })
@@ -111,7 +113,7 @@ func (s *Store) rank(n p2p.NodeID) int {
 
 func (s *Store) alive(n p2p.NodeID) bool { return n == s.self || s.cfg.Alive(n) }
 
-// keep stores a block on this node's disk.
+// putLocal stores a block on this node's disk.
 func (s *Store) keep(id store.BlockID, data []byte) error {
 	if faulty(ackWithoutBlock) {
 		return nil
@@ -138,12 +140,12 @@ func (s *Store) drop(h Held) error {
 	return err
 }
 
-// callTime bounds one call. A node that takes longer counts as out of reach.
+// callTimeout is the timeout of one call. A node that exceeds it counts as unreachable.
 const callTime = 10 * time.Second
 
-// ask calls nodes until as many as wanted have succeeded, and returns their number and the
-// errors of others. It asks as many at once as are still wanted, and one more when they take
-// longer than patience. All calls have ended when it returns.
+// callHedged calls nodes until wanted calls have succeeded, and returns the number of successes and
+// the errors of the other calls. It runs as many calls at once as are still needed, and starts one
+// more after each hedgeDelay. All calls have finished when it returns.
 func (s *Store) ask(ctx context.Context, nodes []p2p.NodeID, wanted int, patience time.Duration, call func(context.Context, p2p.NodeID) error) (good int, errs []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup

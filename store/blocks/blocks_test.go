@@ -97,7 +97,7 @@ func (c *cluster) start(i int) {
 	m.stop = func() { cancel(); runs.Wait() }
 }
 
-// put keeps blocks, and has the rows use them.
+// put stores blocks and makes rows reference them.
 func (c *cluster) put(ctx context.Context, at, number int) (ids []store.BlockID) {
 	c.Helper()
 	for i := range number {
@@ -119,7 +119,7 @@ func (c *cluster) use(ids []store.BlockID) {
 	slices.SortFunc(c.used, compare)
 	c.mu.Unlock()
 	for _, m := range c.nodes {
-		_ = m.Changed(c.Context(), ids) // one that is away looks later
+		_ = m.Changed(c.Context(), ids) // an unreachable node catches up in a later pass
 	}
 }
 
@@ -134,7 +134,7 @@ func (c *cluster) holders(id store.BlockID) (ids []p2p.NodeID) {
 	return ids
 }
 
-// settled checks that the owners have the blocks, and nobody else.
+// checkPlacement checks that the owners have the blocks and that no other node does.
 func (c *cluster) settled(ids []store.BlockID) {
 	c.Helper()
 	r := c.ring()
@@ -314,7 +314,7 @@ func TestABlockGoesADayAfterItsLastUse(t *testing.T) {
 		}
 		time.Sleep(20 * time.Hour)
 		c.settled(ids)
-		c.net.Partition([]p2p.NodeID{"node-a", "node-b"}, []p2p.NodeID{"node-c"}) // it may know of a use
+		c.net.Partition([]p2p.NodeID{"node-a", "node-b"}, []p2p.NodeID{"node-c"}) // the isolated node may know of a reference
 		time.Sleep(20 * time.Hour)
 		c.settled(ids)
 		c.net.Heal()

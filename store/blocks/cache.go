@@ -18,7 +18,7 @@ import (
 	"grapevine/store"
 )
 
-// DirCache is a Cache in a directory. When it is full, the block that was used least recently goes.
+// DirCache is a Cache in a directory. When it is full, it evicts the least recently used block.
 type DirCache struct {
 	path  string
 	limit int64
@@ -54,7 +54,7 @@ func OpenCache(path string, limit int64) (*DirCache, error) {
 	for _, e := range entries {
 		id, err := store.ParseBlockID(e.Name())
 		if err != nil {
-			_ = os.Remove(filepath.Join(path, e.Name())) // what was being written; a rest takes only space
+			_ = os.Remove(filepath.Join(path, e.Name())) // an unfinished write; if it stays, it only wastes space
 			continue
 		}
 		if info, err := e.Info(); err == nil {
@@ -87,7 +87,7 @@ func (c *DirCache) Get(id store.BlockID) ([]byte, bool) {
 	if err != nil || store.BlockIDOf(data) != id {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.byID[id] == at { // and not one that was put meanwhile
+		if c.byID[id] == at { // unless it was replaced in the meantime
 			c.remove(at)
 		}
 		return nil, false
@@ -127,7 +127,7 @@ func (c *DirCache) Put(id store.BlockID, data []byte) {
 	c.shrink()
 }
 
-// Yield implements Cache.
+// SetReserve implements Cache.
 func (c *DirCache) Yield(reserve uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,14 +135,14 @@ func (c *DirCache) Yield(reserve uint64) {
 	c.shrink()
 }
 
-// Bytes returns the size of all blocks here.
+// Bytes returns the total size of the cached blocks.
 func (c *DirCache) Bytes() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.bytes
 }
 
-// shrink removes the blocks that were used least recently until what remains is allowed. The
+// shrink evicts the least recently used blocks until the size limit and the reserve are met. The
 // caller holds c.mu.
 func (c *DirCache) shrink() {
 	most := min(c.limit, c.bytes-c.lacking())
@@ -151,7 +151,7 @@ func (c *DirCache) shrink() {
 	}
 }
 
-// lacking returns how much less space is free than is to be left.
+// shortfall returns how many bytes the free space is below the reserve.
 func (c *DirCache) lacking() int64 {
 	var space unix.Statfs_t
 	if unix.Statfs(c.path, &space) != nil {
@@ -160,7 +160,7 @@ func (c *DirCache) lacking() int64 {
 	return max(0, int64(c.reserve)-int64(space.Bavail*uint64(space.Bsize)))
 }
 
-// remove forgets a block. The caller holds c.mu.
+// remove evicts a block. The caller holds c.mu.
 func (c *DirCache) remove(at *list.Element) {
 	block := c.order.Remove(at).(cached)
 	delete(c.byID, block.id)

@@ -19,27 +19,27 @@ import (
 	"grapevine/store"
 )
 
-// sumSize is the size of the checksum after the content of each file. It finds damage forty times
-// as fast as the hash in the name would.
+// sumSize is the size of the checksum that follows the content in each file. Verifying it is forty
+// times as fast as verifying the hash in the block's ID.
 const sumSize = 8
 
-// Dir is a Disk in a directory: the block abcd… is the file ab/abcd…. Blocks that are being written
-// are in new, and those with a wrong hash in damaged.
+// Dir is a Disk in a directory: the block abcd… is the file ab/abcd…. Blocks that are being
+// written are in the subdirectory "new", and blocks with a wrong hash in "damaged".
 type Dir struct {
 	path     string
 	readFull func(io.Reader, []byte) (int, error)
 	buffers  sync.Pool // of *[store.MaxBlock + sumSize]byte
 
-	renaming sync.Mutex // held while a file gets or loses the name of a block
+	renaming sync.Mutex // held while a file is renamed to or from a block's name
 
 	mu    sync.Mutex
-	whole map[store.BlockID]time.Time // when blocks were last found to be undamaged
+	whole map[store.BlockID]time.Time // when each block was last verified
 }
 
 const (
 	// trustTime is how long a block counts as undamaged after it was checked.
 	trustTime = time.Hour
-	maxWhole  = 1 << 16 // blocks of which that is remembered
+	maxWhole  = 1 << 16 // maximum size of Dir.verified
 )
 
 // OpenDir returns the Disk in a directory, which is created if missing. Only one may use it at
@@ -85,7 +85,7 @@ func (d *Dir) Put(id store.BlockID, data []byte, reserve uint64) error {
 	if err == nil {
 		_, err = f.Write(binary.BigEndian.AppendUint64(nil, xxh3.Hash(data)))
 	}
-	// The name must not be there before the content.
+	// The content must be durable before the file gets its name.
 	err = errors.Join(err, f.Sync(), f.Close())
 	if err == nil {
 		d.renaming.Lock()
@@ -158,8 +158,8 @@ func (d *Dir) trust(id store.BlockID) {
 	d.whole[id] = time.Now()
 }
 
-// Open returns the file of a block, which begins with its content, and the size of that, if Get has
-// found the block undamaged not long ago. Else it returns nil.
+// Open returns a block's file, which begins with the content, and the size of the content, if Get
+// has verified the block recently. Otherwise it returns nil.
 func (d *Dir) Open(id store.BlockID) (*os.File, int64) {
 	d.mu.Lock()
 	since, known := d.whole[id]
@@ -169,7 +169,7 @@ func (d *Dir) Open(id store.BlockID) (*os.File, int64) {
 	}
 	f, err := os.Open(d.file(id))
 	if err != nil {
-		return nil, 0 // Get says more
+		return nil, 0 // Get reports the error
 	}
 	info, err := f.Stat()
 	if err != nil {
@@ -206,7 +206,8 @@ func (d *Dir) read(id store.BlockID) ([]byte, error) {
 	return b[:size], nil
 }
 
-// buffer returns a large buffer from those that were given back, and a small one of its own.
+// buffer returns a buffer of the given size. Large ones come from the pool, and small ones are
+// allocated.
 func (d *Dir) buffer(size int) []byte {
 	if size < store.MaxBlock/2 {
 		return make([]byte, size)
@@ -217,8 +218,8 @@ func (d *Dir) buffer(size int) []byte {
 	return new([store.MaxBlock + sumSize]byte)[:size]
 }
 
-// Recycle takes back what Get has returned, to be used for another block. To make room for large
-// blocks costs more than to read them.
+// Recycle returns a result of Get to the buffer pool. Allocating memory for a large block costs
+// more than reading it.
 func (d *Dir) Recycle(data []byte) {
 	if cap(data) == store.MaxBlock+sumSize {
 		d.buffers.Put((*[store.MaxBlock + sumSize]byte)(data[:cap(data)]))

@@ -4,6 +4,6 @@ package blocks
 type fault string
 
 const (
-	ackWithoutBlock fault = "ack-without-block" // a block is acknowledged and not kept
-	skipBlockCopies fault = "skip-block-copies" // an owner does not get the blocks that it lacks
+	ackWithoutBlock fault = "ack-without-block" // a block is acknowledged but not stored
+	skipBlockCopies fault = "skip-block-copies" // an owner does not fetch its missing blocks
 )

@@ -30,8 +30,9 @@ func (s *Store) Get(ctx context.Context, id store.BlockID) ([]byte, error) {
 	return data, err
 }
 
-// Open returns a file of the system that begins with a block's content, and the size of that, if
-// this node has the block and has checked it not long ago. Else it returns nil; use Get.
+// Open returns an operating system file that begins with a block's content, and the size of the
+// content, if this node has the block and has verified it recently. Otherwise it returns nil; use
+// Get instead.
 func (s *Store) Open(id store.BlockID) (f *os.File, size int64) {
 	disk, ok := s.cfg.Disk.(interface {
 		Open(store.BlockID) (*os.File, int64)
@@ -42,7 +43,7 @@ func (s *Store) Open(id store.BlockID) (f *os.File, size int64) {
 	return disk.Open(id)
 }
 
-// Recycle takes back what Get has returned. Nobody else may have it any more.
+// Recycle lets the store reuse a result of Get. No other reference to data may remain.
 func (s *Store) Recycle(data []byte) {
 	if disk, ok := s.cfg.Disk.(interface{ Recycle([]byte) }); ok {
 		disk.Recycle(data)

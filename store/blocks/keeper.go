@@ -17,31 +17,31 @@ import (
 
 const (
 	beat = 5 * time.Second
-	// passEvery is the time between passes over all blocks; one that could not do everything is
-	// repeated after passRetry.
+	// passEvery is the interval between passes over all blocks. An incomplete pass is retried after
+	// passRetry.
 	passEvery = time.Hour
 	passRetry = 30 * time.Second
-	// kickPause is the least time between passes that somebody waits for.
+	// kickPause is the minimum interval between passes started by kick.
 	kickPause = 200 * time.Millisecond
-	// unusedLife is how long a block stays that no row uses: its file may be under way.
+	// unusedGrace is how long an unreferenced block is kept, since its file may still be uploading.
 	unusedLife = 24 * time.Hour
-	// togetherTime is how long all members must have been in reach before a block goes: one that
-	// was away may know of a use.
+	// minReachableTime is how long all members must have been reachable before a block is deleted,
+	// since an absent member may know of a reference.
 	togetherTime = time.Hour
-	// usedPage bounds the uses that are read at once.
+	// usedPage is the maximum number of references read at once.
 	usedPage = 1000
-	// atOnce bounds the blocks that are copied at once.
+	// maxConcurrentCopies is the maximum number of blocks copied at once.
 	atOnce = 4
 )
 
-// look is a pass over all blocks that somebody waits for.
+// passRequest identifies a pass over all blocks that a caller is waiting for.
 type look struct {
 	ring  uint64 // the digest of the placement
-	final bool   // which is in force, and not one to come
+	final bool   // the placement is the current one, not a future one
 }
 
-// Run makes what this node holds match what it should hold, until ctx ends. It looks at all
-// blocks when the ring has changed and once an hour; Changed tells it of what happens meanwhile.
+// Run reconciles the blocks on this node with those that it should hold, until ctx ends. It checks
+// all blocks hourly and when the ring changes; Changed handles changes in between.
 func (s *Store) Run(ctx context.Context) {
 	tick := time.NewTicker(beat)
 	defer tick.Stop()
@@ -57,7 +57,7 @@ func (s *Store) Run(ctx context.Context) {
 			kicked = true
 		case <-tick.C:
 		}
-		s.cfg.Cache.Yield(2 * s.reserve.Load()) // files that would be missed go before copies
+		s.cfg.Cache.Yield(2 * s.reserve.Load()) // owned blocks take priority over cached ones
 		r := s.cfg.Ring()
 		if r == nil {
 			continue
@@ -83,12 +83,12 @@ func (s *Store) Run(ctx context.Context) {
 	}
 }
 
-// complete reports whether all members of the ring are in reach.
+// allReachable reports whether all members of the ring are reachable.
 func (s *Store) complete(r *ring.Ring) bool {
 	return !slices.ContainsFunc(r.View().Members(), func(m ring.Member) bool { return m.State != ring.Gone && !s.alive(m.Node) })
 }
 
-// kick makes Run look at all blocks now.
+// kick makes Run start a pass now.
 func (s *Store) kick() {
 	select {
 	case s.kicks <- struct{}{}:
@@ -96,12 +96,13 @@ func (s *Store) kick() {
 	}
 }
 
-// Ready reports whether this node has all blocks that its rows use, as far as any node in reach
-// has them, so that it can count as an owner. The first call begins to look.
+// Ready reports whether this node has every block that its rows reference and that a reachable node
+// can supply, so that it can count as an owner. The first call starts the check.
 func (s *Store) Ready(now *ring.Ring) bool { return s.looked(look{now.Digest(), true}) }
 
-// HandedOver reports whether the owners have all blocks that are here, according to a placement
-// without this node, which is in force if final. The first call begins to copy what they lack.
+// HandedOver reports whether all of this node's blocks are on their owners according to next, a
+// placement without this node. final means that next is already in effect. The first call starts
+// copying the blocks that the owners lack.
 func (s *Store) HandedOver(next *ring.Ring, final bool) bool {
 	s.mu.Lock()
 	s.leave = next
@@ -109,7 +110,8 @@ func (s *Store) HandedOver(next *ring.Ring, final bool) bool {
 	return s.looked(look{next.Digest(), final})
 }
 
-// looked reports whether a pass has done everything that began after the first call for it.
+// requestPass requests a pass, and reports whether one that started after the first such request
+// has completed.
 func (s *Store) looked(l look) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,8 +125,8 @@ func (s *Store) looked(l look) bool {
 	return s.done
 }
 
-// pass looks at all blocks that are here or should be, in the order of their names. It reports
-// whether it could do everything.
+// pass checks all blocks that this node has or should have, in ID order. It reports whether it
+// completed all its work.
 func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 	s.mu.Lock()
 	call, leaves, place := s.calls, s.leave != nil, r
@@ -154,26 +156,27 @@ func (s *Store) pass(ctx context.Context, r *ring.Ring, mayRemove bool) bool {
 	return w.missing.Load() == 0
 }
 
-// Missing returns how many blocks rows use that this node should have, and could not get when it
-// looked last.
+// Missing returns the number of referenced blocks that this node should have but could not fetch in
+// its last pass.
 func (s *Store) Missing() int64 { return s.missing.Load() }
 
 // walk is a pass over all blocks.
 type walk struct {
 	s         *Store
 	ring      *ring.Ring
-	final     bool // ring is in force
-	leaves    bool // this node leaves the ring
+	final     bool // ring is the current placement
+	leaves    bool // this node is leaving the ring
 	mayRemove bool
-	undone    atomic.Int64 // blocks that could not be copied, since nodes are away or full
-	missing   atomic.Int64 // blocks that are used and that no node in reach has, or that are undone
+	undone    atomic.Int64 // blocks that could not be copied because nodes are unreachable or full
+	missing   atomic.Int64 // referenced blocks that no reachable node has, or whose fetch failed
 
-	ahead []store.BlockID // used blocks that were read already
-	next  store.BlockID   // the first that was not
+	ahead []store.BlockID // referenced blocks that were read ahead
+	next  store.BlockID   // the ID at which reading continues
 	more  bool
 }
 
-// used returns the used blocks whose names begin with a byte. It is called for all bytes in turn.
+// used returns the referenced blocks whose IDs begin with the given byte. It is called for each
+// byte in ascending order.
 func (w *walk) used(first byte) (used []store.BlockID, err error) {
 	for {
 		end := slices.IndexFunc(w.ahead, func(id store.BlockID) bool { return id[0] > first })
@@ -194,7 +197,7 @@ func (w *walk) used(first byte) (used []store.BlockID, err error) {
 	}
 }
 
-// after returns the name after another one, and false if there is none.
+// after returns the ID that follows id, and false if there is none.
 func after(id store.BlockID, more bool) (store.BlockID, bool) {
 	for i := len(id) - 1; i >= 0; i-- {
 		id[i]++
@@ -205,7 +208,7 @@ func after(id store.BlockID, more bool) (store.BlockID, bool) {
 	return id, false
 }
 
-// group deals with the blocks whose names begin with a byte.
+// group processes the blocks whose IDs begin with the given byte.
 func (w *walk) group(ctx context.Context, first byte) error {
 	held, err := w.s.cfg.Disk.List(first)
 	if err != nil {
@@ -274,7 +277,7 @@ func (w *walk) fetch(ctx context.Context, id store.BlockID) error {
 	return nil
 }
 
-// obtain gets a block from another node, and keeps it.
+// obtain fetches a block from another node and stores it locally.
 func (s *Store) obtain(ctx context.Context, id store.BlockID) error {
 	if faulty(skipBlockCopies) {
 		return nil
@@ -290,9 +293,9 @@ func (s *Store) obtain(ctx context.Context, id store.BlockID) error {
 	return nil
 }
 
-// handOver copies blocks of a partition to its owners where they lack them. When all have them,
-// it removes them here, unless this node is still an owner. One that leaves does not wait for
-// owners that are out of reach.
+// handOver copies blocks of a partition to the owners that lack them. Once all owners have them, it
+// removes the local copies, unless this node is still an owner. A leaving node does not wait for
+// unreachable owners.
 func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) error {
 	owners := slices.DeleteFunc(slices.Clone(w.ring.Owners(p)), func(o p2p.NodeID) bool { return !w.s.alive(o) })
 	if len(owners) == 0 || len(owners) < len(w.ring.Owners(p)) && !w.leaves {
@@ -326,11 +329,11 @@ func (w *walk) handOver(ctx context.Context, p store.Partition, strays []Held) e
 	return nil
 }
 
-// give sends a block to another node.
+// send sends a block to another node.
 func (s *Store) give(ctx context.Context, node p2p.NodeID, id store.BlockID) error {
 	data, err := s.here(id)
 	if isDamaged(err) || errors.Is(err, store.ErrNotFound) {
-		return nil // nothing is here that could be lost
+		return nil // there is no good local copy to lose
 	}
 	if err != nil {
 		return err
@@ -341,8 +344,9 @@ func (s *Store) give(ctx context.Context, node p2p.NodeID, id store.BlockID) err
 	return err
 }
 
-// Changed tells that rows have begun or ceased to use blocks, or may have. It gets those that are
-// missing here, and lets the day begin after which unused ones go.
+// Changed notifies the store that references to blocks may have been added or removed. It fetches
+// the referenced blocks that are missing locally, and starts the one-day grace period of
+// unreferenced ones.
 func (s *Store) Changed(ctx context.Context, ids []store.BlockID) error {
 	r := s.cfg.Ring()
 	if r == nil {
@@ -356,7 +360,7 @@ func (s *Store) Changed(ctx context.Context, ids []store.BlockID) error {
 		}
 		used, _, err := s.cfg.Used(id, 1)
 		if err != nil {
-			_ = copies.Wait() // err says enough
+			_ = copies.Wait() // err is the error to report
 			return err
 		}
 		isUsed, has := len(used) > 0 && used[0] == id, s.cfg.Disk.Has(id)

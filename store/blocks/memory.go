@@ -9,7 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// Memory is a Disk for nodes that keep nothing, as in simulations. The zero value is empty.
+// Memory is an in-memory Disk, for nodes without persistent storage, as in simulations. The zero
+// value is empty.
 type Memory struct {
 	mu     sync.Mutex
 	blocks map[store.BlockID]stored
@@ -21,7 +22,7 @@ type stored struct {
 	since time.Time
 }
 
-// Fill makes the disk full, or free again.
+// Fill sets whether the disk is full.
 func (m *Memory) Fill(full bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -8,8 +8,8 @@ import (
 	"grapevine/store"
 )
 
-// metrics counts what is on this node's disk, by the first byte of the names, and what happens
-// to it.
+// metrics counts the blocks on this node's disk, by the first byte of their IDs, and operations on
+// them.
 type metrics struct {
 	mu      sync.Mutex
 	tallies [256]Tally
@@ -52,7 +52,7 @@ func (m *metrics) count(id store.BlockID, blocks, bytes int64) {
 	m.tallies[id[0]].Bytes += bytes
 }
 
-// recount corrects the tally of the blocks whose names begin with a byte.
+// recount corrects the tally of the blocks whose IDs begin with the given byte.
 func (m *metrics) recount(first byte, held []Held) {
 	t := Tally{Blocks: int64(len(held))}
 	for _, h := range held {

@@ -13,12 +13,13 @@ import (
 const (
 	putPatience = 3 * time.Second
 	getPatience = 300 * time.Millisecond
-	// defaultCopies is W, as for rows.
+	// defaultCopies is the default number of durable copies (W), as for rows.
 	defaultCopies = 2
 )
 
-// Put implements store.Blocks. Only as many owners get the block as must have it; the others
-// fetch it when they hear of its use. If owners cannot be reached, other nodes keep it for them.
+// Put implements store.Blocks. It sends the block only to the required number of owners; the others
+// fetch it when they see a reference to it. If owners are unreachable, other nodes hold the block
+// for them.
 func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	id := store.BlockIDOf(data)
 	if len(data) > store.MaxBlock {
@@ -42,7 +43,7 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	default:
 		wanted = durability
 	}
-	message := slices.Clone(data) // a call that was given up may still read it
+	message := slices.Clone(data) // an abandoned call may still read it
 	nodes := slices.DeleteFunc(s.nodes(r, p), func(n p2p.NodeID) bool { return !s.alive(n) })
 	copies, errs := s.ask(ctx, nodes, wanted, putPatience, func(ctx context.Context, node p2p.NodeID) error {
 		if node == s.self {
@@ -58,9 +59,9 @@ func (s *Store) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	return id, nil
 }
 
-// enough returns an error if a block has too few copies. As for rows, a client that asked for no
-// number gets fewer, and is told so, where nodes cannot be reached. One that can be reached and
-// refuses is another matter.
+// checkCopies returns an error if a block has too few copies. As with rows, a write with default
+// durability succeeds with fewer copies, and reports their number, if nodes are unreachable. A
+// rejection by a reachable node is an error.
 func enough(ctx context.Context, copies, wanted, durability int, errs []error) error {
 	if copies >= wanted {
 		return nil

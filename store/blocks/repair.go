@@ -7,7 +7,7 @@ import (
 	"grapevine/store"
 )
 
-// here returns a block from this node's disk. If the block is damaged or cannot be read, Run
+// getLocal returns a block from this node's disk. If the block is damaged or cannot be read, Run
 // fetches a good copy.
 func (s *Store) here(id store.BlockID) ([]byte, error) {
 	data, err := s.cfg.Disk.Get(id)
@@ -28,7 +28,7 @@ func (s *Store) here(id store.BlockID) ([]byte, error) {
 	return nil, err
 }
 
-// stillUnreadable reports whether the last read of a block failed, and another fails too.
+// stillUnreadable reports whether the last read of a block failed and a retry fails too.
 func (s *Store) stillUnreadable(id store.BlockID) bool {
 	if !s.unreadable.has(id) {
 		return false
@@ -40,7 +40,8 @@ func (s *Store) stillUnreadable(id store.BlockID) bool {
 
 func isDamaged(err error) bool { return errors.Is(err, errDamaged) }
 
-// maxUnreadable bounds the set of unreadable blocks. The next scrub finds those that did not fit.
+// maxUnreadable is the maximum size of the set of unreadable blocks. The next scrub finds those
+// that did not fit.
 const maxUnreadable = 4096
 
 // unreadable is the set of blocks whose last read failed. The zero value is empty.

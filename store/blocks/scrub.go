@@ -13,10 +13,10 @@ const (
 	scrubRest = 20
 )
 
-// Scrub reads all blocks, slowly and again and again, until ctx ends. Run replaces those that
-// are damaged or unreadable with copies from other nodes.
+// Scrub slowly reads all blocks in a loop, until ctx ends. Run replaces damaged or unreadable
+// blocks with copies from other nodes.
 func (s *Store) Scrub(ctx context.Context) {
-	for first := rand.N(256); ; first = 0 { // after a restart, another place may be the first
+	for first := rand.N(256); ; first = 0 { // random start, so that restarts do not favour the first blocks
 		for ; first < 256; first++ {
 			held, err := s.cfg.Disk.List(byte(first))
 			if err != nil {

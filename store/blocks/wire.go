@@ -15,10 +15,10 @@ import (
 const (
 	protoPut  = "blocks/put"  // content -> nothing, when durable
 	protoGet  = "blocks/get"  // ID -> content
-	protoHave = "blocks/have" // IDs -> for each a byte, 1 if the block is there
+	protoHave = "blocks/have" // IDs -> one byte per ID, 1 if the node has the block
 )
 
-// maxAsked bounds the IDs of a request.
+// maxRequestIDs is the maximum number of block IDs in a request.
 const maxAsked = 4096
 
 // wireErrors has the errors that keep their identity across nodes.
@@ -79,7 +79,7 @@ func (s *Store) answerHave(request []byte) ([]byte, error) {
 	have := make([]byte, 0, len(request)/size)
 	for id := range slices.Chunk(request, size) {
 		b := byte(0)
-		// The caller may remove its copy on this answer.
+		// The caller may remove its own copy based on this answer.
 		if s.cfg.Disk.Has(store.BlockID(id)) && !s.unreadable.has(store.BlockID(id)) {
 			b = 1
 		}
@@ -88,7 +88,7 @@ func (s *Store) answerHave(request []byte) ([]byte, error) {
 	return have, nil
 }
 
-// lacking asks a node which of some blocks it does not have.
+// lacking queries a node and returns those of the given blocks that it does not have.
 func (s *Store) lacking(ctx context.Context, node p2p.NodeID, held []Held) (lacking []Held, err error) {
 	for some := range slices.Chunk(held, maxAsked) {
 		var request []byte
@@ -111,7 +111,7 @@ func (s *Store) lacking(ctx context.Context, node p2p.NodeID, held []Held) (lack
 	return lacking, nil
 }
 
-// others is nodes without this one.
+// others returns the result of nodes, excluding this node.
 func (s *Store) others(r *ring.Ring, p store.Partition) []p2p.NodeID {
 	return slices.DeleteFunc(s.nodes(r, p), func(n p2p.NodeID) bool { return n == s.self })
 }

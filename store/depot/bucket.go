@@ -17,11 +17,11 @@ import (
 	"grapevine/store/archive"
 )
 
-// partSize is the size of the pieces in which a backup is sent, each of which waits in
-// memory. An object has at most 10,000.
+// partSize is the size of the parts in which a backup is uploaded. Each part is buffered in memory.
+// An object has at most 10,000 parts.
 const partSize = 32 << 20
 
-// bucket is a depot in an object store.
+// bucket is an archive.Storage in an object store.
 type bucket struct {
 	at    archive.Location
 	spool string
@@ -47,7 +47,7 @@ func newBucket(at archive.Location, spool string) (*bucket, error) {
 		at: at, spool: spool, idle: transport.CloseIdleConnections,
 		keys: credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}),
 	}
-	// Buckets of Amazon, Google and Alibaba are addressed as hosts, all others as paths.
+	// Amazon, Google and Alibaba buckets use virtual-hosted addressing; all others use path style.
 	b.api, err = minio.New(u.Host, &minio.Options{
 		Creds: b.keys, Secure: u.Scheme == "https", Transport: transport, MaxRetries: 5,
 		Region: cmp.Or(at.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
@@ -58,15 +58,15 @@ func newBucket(at archive.Location, spool string) (*bucket, error) {
 	return b, nil
 }
 
-// key returns the key of the object that has a name.
+// key returns the object key for a name.
 func (b *bucket) key(name string) string {
 	return strings.TrimPrefix(b.at.Prefix+"/"+name, "/")
 }
 
-// name returns the name of the object that has a key.
+// name returns the name for an object key.
 func (b *bucket) name(key string) string { return strings.TrimPrefix(key, b.key("")) }
 
-// failed says where an error happened. It is nil for nil.
+// wrapError adds the bucket's location to an error. It returns nil if err is nil.
 func (b *bucket) failed(err error) error {
 	if err == nil {
 		return nil
@@ -77,8 +77,8 @@ func (b *bucket) failed(err error) error {
 	return fmt.Errorf("%s at %s: %w", b.at, b.api.EndpointURL().Host, err)
 }
 
-// unlock returns an error if there are no keys: without them every request would be
-// refused for another reason.
+// checkCredentials returns an error if there are no credentials. Without this check, every request
+// would fail with a misleading reason.
 func (b *bucket) unlock() error {
 	keys, err := b.keys.GetWithContext(b.api.CredContext())
 	if err == nil && keys.AccessKeyID == "" {
@@ -87,8 +87,8 @@ func (b *bucket) unlock() error {
 	return b.failed(err)
 }
 
-// Prepare implements archive.Depot. Some stores do not tell or do not allow to ask what
-// unfinished uploads have left. That does not keep backups from being written.
+// Prepare implements archive.Storage. Some object stores do not list unfinished uploads, or forbid
+// listing them. That does not prevent backups from being written.
 func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error {
 	defer b.idle()
 	if err := b.unlock(); err != nil {
@@ -104,7 +104,7 @@ func (b *bucket) Prepare(ctx context.Context, ours func(name string) bool) error
 	return b.failed(ctx.Err())
 }
 
-// Write implements archive.Depot.
+// Write implements archive.Storage.
 func (b *bucket) Write(ctx context.Context, name string, write func(archive.File) error) error {
 	defer b.idle()
 	if err := b.unlock(); err != nil {
@@ -132,7 +132,7 @@ func (b *bucket) Write(ctx context.Context, name string, write func(archive.File
 	return fmt.Errorf("%w: %w", archive.ErrWriting, unsent)
 }
 
-// Open implements archive.Depot.
+// Open implements archive.Storage.
 func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	if err := b.unlock(); err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (b *bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	return object, nil
 }
 
-// List implements archive.Depot.
+// List implements archive.Storage.
 func (b *bucket) List(ctx context.Context, prefix string) (names []string, err error) {
 	defer b.idle()
 	if err := b.unlock(); err != nil {
@@ -157,17 +157,17 @@ func (b *bucket) List(ctx context.Context, prefix string) (names []string, err e
 		if object.Err != nil {
 			return nil, b.failed(object.Err)
 		}
-		if !strings.HasSuffix(object.Key, "/") { // of a deeper level
+		if !strings.HasSuffix(object.Key, "/") { // skip subdirectories
 			names = append(names, b.name(object.Key))
 		}
 	}
-	if err := ctx.Err(); err != nil { // the client then ends a listing as if it were complete
+	if err := ctx.Err(); err != nil { // the client ends a cancelled listing as if it were complete
 		return nil, b.failed(err)
 	}
 	return names, nil
 }
 
-// Remove implements archive.Depot.
+// Remove implements archive.Storage.
 func (b *bucket) Remove(ctx context.Context, name string) error {
 	defer b.idle()
 	return b.failed(b.api.RemoveObject(ctx, b.at.Bucket, b.key(name), minio.RemoveObjectOptions{}))

@@ -1,14 +1,14 @@
-// Package depot implements archive.Depot: in a directory, and in a bucket of an object
-// store that speaks the S3 protocol.
+// Package depot implements archive.Storage for directories and for buckets in S3-compatible object
+// stores.
 package depot
 
 import (
 	"grapevine/store/archive"
 )
 
-// Open returns the depot at a location, which it does not ask yet. In the directory spool,
-// if it is needed, one partition at a time waits to be sent; "" means that for temporary
-// files.
+// Open returns the storage at a location, without accessing it yet. spool is the directory in which
+// one partition at a time is buffered before upload, if necessary; "" means the default temporary
+// directory.
 func Open(at archive.Location, spool string) (archive.Depot, error) {
 	if at.Bucket == "" {
 		return directory(at.Dir), nil

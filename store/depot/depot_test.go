@@ -21,7 +21,7 @@ import (
 	"grapevine/store/depot"
 )
 
-// TestMain gives all tests the keys of their object stores.
+// TestMain sets the object store credentials for all tests.
 func TestMain(m *testing.M) {
 	for name, value := range map[string]string{
 		"AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "",
@@ -59,7 +59,7 @@ func open(t *testing.T, location string) archive.Depot {
 	return d
 }
 
-// everywhere runs a test with each kind of depot, empty and prepared.
+// forEachStorage runs a test with each kind of storage, empty and prepared.
 func everywhere(t *testing.T, test func(*testing.T, archive.Depot)) {
 	t.Parallel()
 	for name, location := range map[string]func(*testing.T) string{
@@ -92,7 +92,7 @@ func put(t *testing.T, d archive.Depot, name, text string) {
 	}
 }
 
-// settle does what archive.Writer does after each partition.
+// commit does what archive.Writer does after each partition.
 func settle(f archive.File) error {
 	if s, ok := f.(archive.Settler); ok {
 		return s.Settle()

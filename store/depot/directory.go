@@ -12,13 +12,13 @@ import (
 	"grapevine/store/archive"
 )
 
-// directory is a depot in a file system.
+// directory is an archive.Storage in a file system.
 type directory string
 
-// part stands between the name of a file that is being written and random digits.
+// part separates the name of an unfinished file from its random suffix.
 const part = ".part-"
 
-// Prepare implements archive.Depot.
+// Prepare implements archive.Storage.
 func (d directory) Prepare(_ context.Context, ours func(name string) bool) error {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
@@ -32,13 +32,13 @@ func (d directory) Prepare(_ context.Context, ours func(name string) bool) error
 	return err
 }
 
-// Write implements archive.Depot.
+// Write implements archive.Storage.
 func (d directory) Write(_ context.Context, name string, write func(archive.File) error) error {
 	f, err := os.CreateTemp(string(d), name+part+"*")
 	if err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // there is none once it has its name
+	defer os.Remove(f.Name()) // no effect after the rename
 	err = write(f)
 	if err == nil {
 		err = f.Sync()
@@ -52,7 +52,7 @@ func (d directory) Write(_ context.Context, name string, write func(archive.File
 	return d.sync()
 }
 
-// sync makes changes of names durable.
+// sync makes changes to the directory's entries durable.
 func (d directory) sync() error {
 	f, err := os.Open(string(d))
 	if err != nil {
@@ -61,12 +61,12 @@ func (d directory) sync() error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// Open implements archive.Depot.
+// Open implements archive.Storage.
 func (d directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	return os.Open(filepath.Join(string(d), name))
 }
 
-// List implements archive.Depot. A directory that is not there yet has no files.
+// List implements archive.Storage. A directory that does not exist yet counts as empty.
 func (d directory) List(ctx context.Context, prefix string) ([]string, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (d directory) List(ctx context.Context, prefix string) ([]string, error) {
 	return names, nil
 }
 
-// Remove implements archive.Depot.
+// Remove implements archive.Storage.
 func (d directory) Remove(_ context.Context, name string) error {
 	return os.Remove(filepath.Join(string(d), name))
 }

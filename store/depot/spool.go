@@ -5,21 +5,21 @@ import (
 	"os"
 )
 
-// spool implements archive.Settler on a stream: what may still be taken back waits in a
-// file.
+// spool implements archive.Committer on top of a stream. It buffers data that may still be
+// truncated in a file.
 type spool struct {
 	file *os.File
 	out  io.Writer
-	gone int64 // bytes passed on
+	gone int64 // bytes written to out
 }
 
-// newSpool makes the file in dir; "" means that for temporary files.
+// newSpool creates the spool's file in dir; "" means the default temporary directory.
 func newSpool(dir string, out io.Writer) (*spool, error) {
 	f, err := os.CreateTemp(dir, "backup-*")
 	if err != nil {
 		return nil, err
 	}
-	_ = os.Remove(f.Name()) // it lasts until it is closed
+	_ = os.Remove(f.Name()) // the file stays usable until it is closed
 	return &spool{file: f, out: out}, nil
 }
 
@@ -35,7 +35,7 @@ func (s *spool) Seek(offset int64, _ int) (int64, error) {
 	return at + s.gone, err
 }
 
-// Settle implements archive.Settler.
+// Commit implements archive.Committer.
 func (s *spool) Settle() error {
 	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// maxBatch bounds a batch, and a group of batches, in bytes. It equals the bound of
-// store/badgerdb, so that code that works with one engine works with the other.
+// maxBatch is the maximum size of a batch, and of a group of batches, in bytes. It equals the limit
+// in store/badgerdb, so that code that works with one engine works with the other.
 const maxBatch = 768 << 10
 
 // request is a writer's queued batch.
@@ -121,7 +121,8 @@ func (db *DB) gather() *group {
 	return g
 }
 
-// sync waits for the disk and then keeps the group, unless a crash has settled it.
+// sync waits for the disk and then persists the group, unless a crash has already decided its
+// result.
 func (db *DB) sync(g *group) {
 	timer := time.NewTimer(g.takes)
 	defer timer.Stop()
@@ -137,7 +138,7 @@ func (db *DB) sync(g *group) {
 	}
 }
 
-// keep makes a group durable and visible. The caller holds db.mu.
+// persist makes a group durable and visible. The caller holds db.mu.
 func (db *DB) keep(g *group) {
 	s := db.disk.newest().with(g)
 	db.disk.push(s)
@@ -147,7 +148,7 @@ func (db *DB) keep(g *group) {
 	g.settle(nil)
 }
 
-// settle sends the result to all writers of a group.
+// finish sends the result to all writers of a group.
 func (g *group) settle(err error) {
 	for _, r := range g.requests {
 		r.done <- err // does not block: the channel has capacity 1

@@ -17,9 +17,9 @@ type Options struct {
 	Seed uint64
 	// SyncTime is the duration of each sync.
 	SyncTime time.Duration
-	// History bounds the states that are kept for ReopenAt and Rollback, including the
-	// newest. Each sync creates a state, which shares all unchanged rows with its
-	// predecessor. 0 means DefaultHistory.
+	// History is the maximum number of states kept for ReopenAt and Rollback, including the newest.
+	// Each sync creates a state, which shares all unchanged rows with its predecessor. 0 means
+	// DefaultHistory.
 	History int
 }
 
@@ -87,8 +87,8 @@ func (db *DB) Slow(d time.Duration) {
 	db.disk.slow = d
 }
 
-// Fill simulates a full disk, or ends that. While the disk is full, Commit returns
-// store.ErrNoSpace; a sync that has begun succeeds.
+// Fill sets whether the simulated disk is full. While it is full, Commit returns store.ErrNoSpace;
+// a sync that has already started succeeds.
 func (db *DB) Fill(full bool) {
 	db.mu.Lock()
 	defer db.mu.Unlock()

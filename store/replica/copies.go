@@ -20,7 +20,7 @@ func (s *Store) Copy(p store.Partition) (applied *causal.Vector, number int, ok 
 	return s.partitions[p].copy()
 }
 
-// Look implements store.Copies.
+// View implements store.Copies.
 func (s *Store) Look(ctx context.Context, fn func(store.Look) error) error {
 	if s.placement.Load() == nil {
 		return store.ErrUnavailable

@@ -32,7 +32,7 @@ type senders struct {
 
 	mu      sync.Mutex
 	queues  map[p2p.NodeID]*sender
-	detours map[p2p.NodeID]time.Time // since when
+	detours map[p2p.NodeID]time.Time // when each became idle
 }
 
 func newSenders() *senders {

@@ -12,12 +12,12 @@ import (
 // ErrMalformed is returned for bytes that are not an encoded view.
 var ErrMalformed = errors.New("ring: malformed view")
 
-// ErrLater is returned for a view that a later build has encoded.
+// ErrLater is returned for a view encoded by a later build.
 var ErrLater = errors.New("ring: view uses a newer encoding")
 
-// Bounds of a view. The largest encodes to less than p2p.MaxMessage.
+// Limits of a view. The encoding of the largest view is smaller than p2p.MaxMessage.
 const (
-	MaxMembers   = 4096 // those Gone included
+	MaxMembers   = 4096 // including Gone members
 	MaxNode      = 128  // bytes of a NodeID
 	MaxZone      = 64   // bytes
 	MaxClusterID = 64   // bytes

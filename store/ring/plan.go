@@ -11,10 +11,9 @@ import (
 // Move is the transfer of one copy of a partition.
 type Move struct {
 	Partition store.Partition
-	// From gives up its copy; "" if nobody does, because the partition had too few copies
-	// before.
+	// From is the node that gives up its copy, or "" if the partition had too few copies before.
 	From p2p.NodeID
-	// To takes over the copy; "" if nobody does, because too few members remain.
+	// To is the node that takes over the copy, or "" if too few members remain.
 	To p2p.NodeID
 }
 

@@ -75,7 +75,7 @@ func (r *Ring) Copies() int { return r.view.cluster.Copies }
 // Partitions returns the number of partitions, a power of two.
 func (r *Ring) Partitions() int { return 1 << r.view.cluster.PartitionBits }
 
-// PartitionOf returns the partition that a slot lies in.
+// PartitionOf returns the partition that contains a slot.
 func (r *Ring) PartitionOf(s store.Slot) store.Partition {
 	return store.Partition(s >> r.slotBits())
 }
@@ -100,7 +100,7 @@ func (r *Ring) Owners(p store.Partition) []p2p.NodeID { return r.owners[p] }
 func (r *Ring) FutureOwners(p store.Partition) []p2p.NodeID { return r.coming[p] }
 
 // Ranked returns all members that can store data, in the order in which they would own p. The
-// owners come first, unless zones or joins and leaves have it otherwise.
+// owners come first, unless zones, joins or leaves change the choice of owners.
 func (r *Ring) Ranked(p store.Partition) []p2p.NodeID {
 	var out []p2p.NodeID
 	for _, c := range rank(nil, r.view.Members(), p) {

@@ -200,8 +200,7 @@ func TestOwnersSpreadOverZones(t *testing.T) {
 	}
 }
 
-// fine returns a ring with so many partitions that shares are close to their expected
-// values.
+// fineRing returns a ring with so many partitions that shares are close to their expected values.
 func fine(v *ring.View, copies int) *ring.Ring {
 	f := ring.NewView(ring.Cluster{PartitionBits: 13, Copies: copies})
 	for _, m := range v.Members() {

@@ -22,8 +22,8 @@ type State uint8
 // The states in their order.
 const (
 	Joining State = iota // copies its future partitions, and receives their writes
-	Active               // owns
-	Leaving              // still owns, while others take over
+	Active               // owns partitions
+	Leaving              // still owns partitions while others take over
 	Gone                 // owns nothing; kept so that old views cannot bring it back
 )
 
@@ -84,7 +84,7 @@ const (
 	DefaultCopies        = 3
 )
 
-// normal returns c with defaults applied and numbers clamped to their bounds.
+// normal returns c with defaults applied and numbers clamped to their limits.
 func (c Cluster) normal() Cluster {
 	c.PartitionBits = min(cmp.Or(c.PartitionBits, DefaultPartitionBits), maxPartitionBits)
 	c.Copies = min(max(cmp.Or(c.Copies, DefaultCopies), 1), MaxCopies)

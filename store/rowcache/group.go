@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	// maxUnread is how many changes a group takes between two reads. Applying that many costs about as
-	// much as reading the rows again, so a group that is mostly written is dropped.
+	// maxUnread is the maximum number of changes applied to a group between two reads. Applying
+	// that many costs about as much as reading the rows again, so a group that is mostly written is
+	// dropped.
 	maxUnread = 64
-	// minGrowth is how many rows changes may add to a group, at least, before it is emptied. Otherwise
-	// a timeline of which only the first page is read would grow for ever.
+	// minGrowth is the minimum number of rows that changes may add to a group before it is emptied.
+	// Without emptying, a timeline whose first page alone is read would grow for ever.
 	minGrowth = 64
-	// maxGroupBytes bounds a group, and so the cost of inserting a row.
+	// maxGroupBytes is the maximum size of a group. It also limits the cost of inserting a row.
 	maxGroupBytes = 1 << 20
 
 	// Estimates of the memory that a group, a row and a span take besides their keys and values.
@@ -30,16 +31,16 @@ type group struct {
 	mu      sync.Mutex
 	changed uint64 // the position of the last change
 	unread  int    // changes since the last read
-	weighed int    // bytes when the cache last weighed it
+	weighed int    // size in bytes last reported to the cache
 	content
 }
 
-// content is what is known of a group.
+// content is the cached data of a group.
 type content struct {
 	rows    []store.Entry // all existing rows in known, ascending
-	known   spans         // asked, and the keys after the last row that existed at the first read
+	known   spans         // the examined keys, plus all keys after the last row that existed at the first read
 	asked   spans         // the keys that reads have examined
-	hasLast bool          // known reaches to infinity
+	hasLast bool          // known extends to infinity
 	bytes   int
 	added   int // rows that changes have added
 }
@@ -60,8 +61,9 @@ func (c *content) index(key string) int {
 	return sort.Search(len(c.rows), func(i int) bool { return c.rows[i].Key.Sort >= key })
 }
 
-// get returns a row, and whether it is known. A row counts as absent only if a read has found it so: whoever
-// learns of a new row by another way, as from a timeline, may ask for it before its change arrives.
+// get returns a row, and whether it is known. A row counts as absent only if a read found it
+// absent: a caller that learns of a new row in another way, such as from a timeline, may request it
+// before its change arrives.
 func (c *content) get(key string) (crdt.Row, bool) {
 	if i := c.index(key); i < len(c.rows) && c.rows[i].Key.Sort == key {
 		return c.rows[i].Row, true
@@ -85,7 +87,7 @@ func (c *content) scan(r store.Range) ([]store.Entry, bool) {
 	return rows, c.known.covers(s)
 }
 
-// replace makes rows, which ascend, the only ones in a span.
+// replace replaces the rows in a span. rows must be in ascending order.
 func (c *content) replace(s span, rows ...store.Entry) {
 	from, to := c.index(s.lo), c.index(max(s.lo, s.hi))
 	for _, e := range c.rows[from:to] {
@@ -97,7 +99,7 @@ func (c *content) replace(s span, rows ...store.Entry) {
 	c.rows = slices.Replace(c.rows, from, to, rows...)
 }
 
-// learn adds the result of a read.
+// addResult adds the result of a read.
 func (c *content) learn(read store.Read, result Result) {
 	if result.HasLast && !c.hasLast {
 		c.known, c.hasLast = c.known.with(span{next(result.Last), infinity}), true

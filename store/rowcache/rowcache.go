@@ -1,13 +1,13 @@
-// Package rowcache keeps the rows that requests have read in memory, and keeps them up to date as
-// they change. It remembers which ranges of keys it knows completely, so it also answers scans,
-// counts and reads of absent rows.
+// Package rowcache caches the rows that requests have read, and keeps them up to date as they
+// change. It tracks which key ranges it holds completely, so it can also answer scans, counts and
+// reads of absent rows.
 //
-// With the first read of a family in a slot it learns the last key there, and from then on keeps all
-// rows that are added after it. Ids sort by time, so an author's new posts and their likes are in the cache
-// before anybody asks for them.
+// The first read of a family in a slot also fetches the last key there. From then on, the cache
+// stores all rows added after that key. IDs sort by time, so an author's new posts and their likes
+// are cached before they are first requested.
 //
-// The caller must pass on every change of the rows, in order. Each has a position, which grows. If it
-// cannot, it uses another version for these rows from then on, which voids what was cached.
+// The caller must apply every change to the rows, in order, each with an increasing position. If it
+// cannot, it must use a new version for those rows, which invalidates the cached data.
 package rowcache
 
 import (
@@ -19,7 +19,8 @@ import (
 	"grapevine/store"
 )
 
-// Cache is bounded, and safe for concurrent use. Callers must not modify the rows that they pass or get.
+// Cache is a size-limited row cache. It is safe for concurrent use. Callers must not modify the
+// rows that they pass in or receive.
 type Cache struct {
 	groups *otter.Cache[uint32, weighed]
 }
@@ -35,7 +36,7 @@ func New(maxBytes uint64) (*Cache, error) {
 	groups, err := otter.New(&otter.Options[uint32, weighed]{
 		MaximumWeight: maxBytes,
 		Weigher:       func(_ uint32, w weighed) uint32 { return w.bytes },
-		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
+		Executor:      func(fn func()) { fn() }, // start no background goroutines
 	})
 	return &Cache{groups}, err
 }
@@ -45,7 +46,7 @@ func keyOf(slot store.Slot, family store.Family) uint32 { return uint32(family)<
 // Bytes estimates the memory that the cache takes.
 func (c *Cache) Bytes() uint64 { return c.groups.WeightedSize() }
 
-// Answer is the answer to a read: the member for its kind is set.
+// Answer is the answer to a read. Only the field for the read's kind is set.
 type Answer struct {
 	Row     crdt.Row
 	Entries []store.Entry
@@ -74,9 +75,9 @@ func (c *Cache) Answer(read store.Read, version uint64) (a Answer, ok bool) {
 	return a, ok
 }
 
-// Result is what a read has found in the store.
+// Result is the result of a read from the store.
 type Result struct {
-	// Entries are the existing rows, in the order of the read. For a large count they are left out.
+	// Entries are the existing rows, in the order of the read. They are omitted for a large count.
 	Entries []store.Entry
 	Count   int
 	// Last is the greatest sort key of the family in the slot, "" if there is none. It is set if HasLast.
@@ -95,7 +96,7 @@ func (r Result) Answer() Answer {
 
 // Fill is a read from the store whose result is to be cached.
 type Fill struct {
-	// WantsLast says that the result should have the last key.
+	// WantsLast means that the result should include the last key.
 	WantsLast bool
 
 	cache *Cache
@@ -116,7 +117,8 @@ func (c *Cache) Begin(read store.Read, version uint64) Fill {
 	return Fill{WantsLast: !g.hasLast, cache: c, group: g.group, read: read}
 }
 
-// End caches a result that reflects all changes up to a position, unless a later one has arrived.
+// End caches a result that reflects all changes up to a position, unless a later change has
+// arrived.
 func (f Fill) End(result Result, position uint64) {
 	g := f.group
 	g.mu.Lock()
@@ -126,8 +128,9 @@ func (f Fill) End(result Result, position uint64) {
 	f.cache.unlock(keyOf(f.read.Slot, f.read.Family), g)
 }
 
-// Apply passes on a change. Row returns the new state, in memory that the cache may keep; it is called
-// only if that is needed. Apply reports whether the cache wants further changes of the family in the slot.
+// Apply applies a change. row returns the new state, in memory that the cache may retain; it is
+// called only if needed. Apply reports whether the cache wants further changes to the family in the
+// slot.
 func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64) (wanted bool) {
 	key := keyOf(k.Slot, k.Family)
 	held, ok := c.groups.GetEntryQuietly(key)
@@ -150,7 +153,8 @@ func (c *Cache) Apply(k store.Key, row func() crdt.Row, version, position uint64
 	return true
 }
 
-// unlock ends a modification of a group. If its size has changed by an eighth, it is weighed again.
+// unlock ends a modification of a group. If the group's size has changed by an eighth, it updates
+// the group's weight in the cache.
 func (c *Cache) unlock(key uint32, g *group) {
 	if g.overgrown() {
 		g.content = content{}

@@ -15,7 +15,7 @@ import (
 	"grapevine/store/rowcache"
 )
 
-// world is the rows of one family in one slot, and a cache of them.
+// fixture holds the rows of one family in one slot, and a cache of them.
 type world struct {
 	cache    *rowcache.Cache
 	rows     map[string]crdt.Row

@@ -135,8 +135,8 @@ func endedContextCommitsNothing(t *testing.T, e store.Engine) {
 	expectAbsent(t, e, "a")
 }
 
-// outcomesAreTrue cancels contexts before, during and after their commits, and checks
-// that a commit returns an error exactly when it was not applied.
+// resultsAreAccurate cancels contexts before, during and after their commits, and checks that a
+// commit returns an error exactly when it was not applied.
 func outcomesAreTrue(t *testing.T, e store.Engine) {
 	var running sync.WaitGroup
 	for i := range 100 {

@@ -116,7 +116,7 @@ func scan(t testing.TB, s store.Snapshot, prefix, from string, reverse bool) []p
 	return got
 }
 
-// scanAll reads all that an engine holds.
+// scanAll reads an engine's entire content.
 func scanAll(t testing.TB, e store.Engine) (got []pair) {
 	t.Helper()
 	check(t, e.View(func(s store.Snapshot) error {

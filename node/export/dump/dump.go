@@ -1,5 +1,5 @@
-// Package dump writes the tables of node/export/tables to files that programs for analysis read:
-// Parquet, or a JSON object a line.
+// Package dump writes the tables of node/export/tables to files for analytics tools, as Parquet or
+// as newline-delimited JSON.
 package dump
 
 import (
@@ -15,7 +15,7 @@ import (
 	"grapevine/services/social"
 )
 
-// The formats of files.
+// File formats.
 const (
 	Parquet = "parquet"
 	NDJSON  = "ndjson"
@@ -25,7 +25,7 @@ const (
 type Writer interface {
 	// Write writes a row, with a value for each column.
 	Write(values []any) error
-	// Close completes the file. It does not close what it writes to.
+	// Close completes the file. It does not close the underlying writer.
 	Close() error
 }
 
@@ -37,7 +37,7 @@ func New(w io.Writer, format string, t *tables.Table) Writer {
 	return &file{w: parquet.NewGenericWriter[any](w, schemaOf(t), parquet.Compression(&parquet.Zstd)), table: t}
 }
 
-// lines writes JSON objects.
+// ndjsonWriter writes one JSON object per line.
 type lines struct {
 	*bufio.Writer
 	table *tables.Table
@@ -64,10 +64,10 @@ func (l *lines) Write(values []any) error {
 
 func (l *lines) Close() error { return l.Flush() }
 
-// groupBytes is about how much text of rows is in memory before it is written.
+// groupBytes is roughly how much row text is buffered before it is written.
 const groupBytes = 16 << 20
 
-// file writes Parquet.
+// parquetWriter writes Parquet.
 type file struct {
 	w     *parquet.GenericWriter[any]
 	table *tables.Table
@@ -137,7 +137,7 @@ func schemaOf(t *tables.Table) *parquet.Schema {
 	return parquet.NewSchema(t.Name, g)
 }
 
-// ordered is a group of columns in an order of its own.
+// orderedGroup is a Parquet group that keeps its columns in a given order.
 type ordered struct {
 	parquet.Group
 	names []string

@@ -18,7 +18,8 @@ import (
 
 var at = time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC)
 
-// write writes ada to one partition, and her posts to another one, of which it returns the rows.
+// write writes ada to one partition and her posts to another, and returns the row count of the
+// second.
 func write(t *testing.T, f *Folder) int {
 	t.Helper()
 	rows := 0
@@ -124,7 +125,7 @@ func TestAnExportGoesOnWhereItBrokeOffAndIsNotMixedWithAnother(t *testing.T) {
 	}
 }
 
-// TestProgramsForAnalysisReadTheFolderAsItIs runs those that are installed.
+// TestAnalyticsToolsReadFolderDirectly runs the tools that are installed.
 func TestProgramsForAnalysisReadTheFolderAsItIs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

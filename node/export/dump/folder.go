@@ -12,7 +12,7 @@ import (
 	"grapevine/node/export/tables"
 )
 
-// Plan says what is in a folder.
+// Plan describes the export in a folder.
 type Plan struct {
 	Cluster    string    `json:"cluster"`
 	Partitions int       `json:"partitions"`
@@ -21,28 +21,29 @@ type Plan struct {
 	Direct     bool      `json:"direct,omitempty"`
 }
 
-// notes is where a folder notes what it has. Programs for analysis pass over names like this.
+// metadataDir is where a folder records its contents. Analytics tools ignore names that start with
+// an underscore.
 const notes = "_export"
 
-// unfinished is the pattern of the names of files that are being written.
+// unfinished is the name pattern of files that are being written.
 const unfinished = ".part-*"
 
-// ErrOther is returned for a folder that has another export.
+// ErrOther is returned for a folder that contains a different export.
 var ErrOther = errors.New("the folder contains another export")
 
-// Folder has a folder for each table, with a file for each partition that has rows of it. A file
-// has its name only when it is whole, so that an export can be continued.
+// Folder has a subfolder for each table, with a file for each partition that has rows in the table.
+// A file gets its final name only when it is complete, so that an export can be resumed.
 type Folder struct {
 	dir  string
 	plan Plan
 }
 
-// Open makes a folder, or opens one with the same plan.
+// Open creates a folder, or opens one with the same plan.
 func Open(dir string, plan Plan) (*Folder, error) {
 	f := &Folder{dir, plan}
 	noted := struct {
 		Plan
-		Columns int `json:"columns"` // so that no build continues the export of one with other tables
+		Columns int `json:"columns"` // so that a build with different tables does not resume the export
 	}{Plan: plan}
 	for _, t := range tables.All() {
 		noted.Columns += len(t.Columns)
@@ -60,7 +61,7 @@ func Open(dir string, plan Plan) (*Folder, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range broken { // of an export that was killed
+		for _, name := range broken { // left by an export that was killed
 			if err := os.Remove(filepath.Join(table, name)); err != nil {
 				return nil, err
 			}
@@ -145,13 +146,13 @@ func (p *Part) writer(t *tables.Table) (*part, error) {
 	return p.files[t], nil
 }
 
-// Commit gives the files their names, and returns how many rows they have. Of the first partition
-// there is a file of each table, so that programs know the columns of tables without rows.
+// Commit renames the files to their final names, and returns their number of rows. The first
+// partition has a file for every table, so that tools know the columns of empty tables.
 func (p *Part) Commit() (rows int, err error) {
 	for _, t := range tables.All() {
 		if p.files[t] == nil && p.id > 0 {
 			if err := os.Remove(p.name(t)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return 0, err // an attempt that broke off has left it
+				return 0, err // an interrupted attempt left the file
 			}
 			continue
 		}
@@ -169,10 +170,10 @@ func (p *Part) Commit() (rows int, err error) {
 	return p.rows, os.WriteFile(p.folder.note(p.id), nil, 0o600)
 }
 
-// Close removes what was not committed.
+// Close removes uncommitted files.
 func (p *Part) Close() {
 	for _, w := range p.files {
 		_ = w.file.Close()
-		_ = os.Remove(w.file.Name()) // it is there no more if it has its name
+		_ = os.Remove(w.file.Name()) // already gone if it was renamed
 	}
 }

@@ -16,15 +16,15 @@ import (
 // ErrShared is returned if another program writes to the tables at the same time.
 var ErrShared = errors.New("another program has changed the tables")
 
-// ErrForeign is returned if a table is there that no replica has made.
+// ErrForeign is returned if a table exists that no replica created.
 var ErrForeign = errors.New("the database contains a table that belongs to another program")
 
 // Failure is an error of the database, not of the feed.
 type Failure struct {
 	error
-	Do string // what its operator can do about it
-	// Transient says that PostgreSQL could not be reached, or gave up the transaction. Follow
-	// can be called again.
+	Do string // advice for the database's operator
+	// Transient means that PostgreSQL was unreachable or aborted the transaction. Follow can be
+	// called again.
 	Transient bool
 }
 
@@ -35,7 +35,7 @@ const howToName = "use sqlite:grapevine.db or postgres://USER@HOST/DATABASE"
 
 const goesOn = "; then run this command again to resume"
 
-// failure returns an error of a database with advice.
+// failure adds advice to a database error.
 func failure(err error) Failure {
 	var known Failure
 	if errors.As(err, &known) {
@@ -61,12 +61,13 @@ func failure(err error) Failure {
 	return Failure{err, do, transient(err)}
 }
 
-// transient reports whether an error is one of those that a restart or a failover of PostgreSQL
-// causes, or a deadlock with a reader.
+// transient reports whether an error results from a PostgreSQL restart or failover, or from a
+// deadlock with a reader.
 func transient(err error) bool {
 	var server *pgconn.PgError
 	if errors.As(err, &server) {
-		// The classes of connections, rollbacks and operators' interventions; too many connections; a standby.
+		// Connection exceptions, transaction rollbacks, operator interventions, too many
+		// connections, and a read-only standby.
 		return slices.ContainsFunc([]string{"08", "40", "57", "53300", "25006"}, func(code string) bool { return strings.HasPrefix(server.Code, code) })
 	}
 	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*pgconn.ConnectError)) || pgconn.SafeToRetry(err) ||
@@ -75,7 +76,7 @@ func transient(err error) bool {
 
 const noRoom = "free some space on its disk" + goesOn
 
-// adviceOfSQLite returns what to do about a code of SQLite, whose lower byte is its kind.
+// sqliteAdvice returns advice for an SQLite result code, whose low byte is the primary code.
 func adviceOfSQLite(code int, otherwise string) string {
 	switch code & 0xff {
 	case codes.SQLITE_FULL, codes.SQLITE_IOERR:
@@ -90,7 +91,7 @@ func adviceOfSQLite(code int, otherwise string) string {
 	return otherwise
 }
 
-// adviceOfPostgres returns what to do about a code of PostgreSQL.
+// postgresAdvice returns advice for a PostgreSQL error code.
 func adviceOfPostgres(code, otherwise string) string {
 	switch code {
 	case "53100":

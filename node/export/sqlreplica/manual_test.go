@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-// block returns the only block of the manual page in a language.
+// block returns the manual page's only code block in a language.
 func block(t *testing.T, language string) string {
 	t.Helper()
 	text, err := os.ReadFile("../../../docs/change-feed.md")
@@ -25,7 +25,7 @@ func block(t *testing.T, language string) string {
 	return found[0][1]
 }
 
-// liked has ada's four posts, which 4 to 1 accounts like, and one by bob.
+// liked returns changes with four posts by ada, which have 4 to 1 likes, and one by bob.
 func liked() []client.Change {
 	lines := []client.Change{user("", ada, "ada"), user("", bob, "bob")}
 	for i := range 4 {
@@ -51,7 +51,7 @@ func theQuestionInTheManualIsAnswered(t *testing.T, to string) {
 func TestTheProgramInTheManualFindsTheTables(t *testing.T) {
 	t.Parallel()
 	var python string
-	for _, python = range []string{"python3", "/usr/bin/python3"} { // Debian's has Debian's libraries
+	for _, python = range []string{"python3", "/usr/bin/python3"} { // only Debian's Python finds Debian's libraries
 		if exec.CommandContext(t.Context(), python, "-c", "import sqlalchemy").Run() == nil {
 			break
 		}

@@ -14,10 +14,10 @@ import (
 	"grapevine/node/export/tables"
 )
 
-// postgres is a database of PostgreSQL.
+// postgres is a PostgreSQL database.
 type postgres struct {
 	conn     *pgx.Conn
-	numbered map[string]string // statements with $1 for the first ?
+	numbered map[string]string // statements with their ? placeholders rewritten to $1, $2 and so on
 }
 
 var postgresDialect = dialect{
@@ -26,7 +26,7 @@ var postgresDialect = dialect{
 	comments: true,
 	value: func(v any) any {
 		if text, ok := v.(string); ok {
-			return strings.ReplaceAll(text, "\x00", "") // which no text there may have
+			return strings.ReplaceAll(text, "\x00", "") // PostgreSQL text cannot contain NUL
 		}
 		return v
 	},
@@ -53,14 +53,14 @@ func openPostgres(ctx context.Context, to string) (database, error) {
 
 func (p *postgres) dialect() dialect { return postgresDialect }
 
-// run sends all statements at once, so that the distance to the server does not matter.
+// run sends all statements in one batch, so that latency to the server does not matter.
 func (p *postgres) run(ctx context.Context, all []statement) error {
 	tx, err := p.conn.Begin(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // nothing after a commit
-	for len(all) > 0 && len(all[0].args) == 0 {                    // what others need: a batch is prepared before it runs
+	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // a no-op after a commit
+	for len(all) > 0 && len(all[0].args) == 0 {                    // later statements may depend on these, and a batch is prepared before it runs
 		if _, err := tx.Exec(ctx, all[0].sql); err != nil {
 			return fmt.Errorf("%.80s: %w", all[0].sql, err)
 		}

@@ -26,7 +26,7 @@ func TestPostgreSQLKeepsThePromises(t *testing.T) {
 	}
 	t.Parallel()
 	server := startPostgres(t)
-	var locale string // one in which texts do not sort by their bytes, if the server can
+	var locale string // a locale that does not sort bytewise, if the server has one
 	err := server.QueryRow(t.Context(), `SELECT coalesce(min(' TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE "da"'), '') FROM pg_collation
 		WHERE collname = 'da-x-icu' AND current_setting('server_version_num')::int >= 150000`).Scan(&locale)
 	if err != nil {
@@ -47,7 +47,7 @@ func TestPostgreSQLKeepsThePromises(t *testing.T) {
 	}
 }
 
-// aReplicaOutlivesItsConnection, which ends as when the server shuts down.
+// replicaSurvivesLostConnection terminates the connection as a server shutdown would.
 func aReplicaOutlivesItsConnection(t *testing.T, server *pgx.Conn, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
@@ -65,7 +65,8 @@ func aReplicaOutlivesItsConnection(t *testing.T, server *pgx.Conn, to string) {
 	}
 }
 
-// nothingIsKeptInTheSession, which a pooler may exchange between transactions.
+// noSessionState checks that nothing depends on the session, which a pooler may swap between
+// transactions.
 func nothingIsKeptInTheSession(t *testing.T, to string) {
 	m := open(t, to)
 	for i, id := range []string{ada, bob} {
@@ -76,14 +77,14 @@ func nothingIsKeptInTheSession(t *testing.T, to string) {
 	}
 }
 
-// startPostgres starts a server that ends with the test, and returns a connection to it.
+// startPostgres starts a server that stops when the test ends, and returns a connection to it.
 func startPostgres(t *testing.T) *pgx.Conn {
 	t.Helper()
-	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin") // where Debian has them
+	programs, err := filepath.Glob("/usr/lib/postgresql/*/bin") // Debian's location
 	if err != nil || len(programs) == 0 {
 		t.Skip("there is no PostgreSQL on this machine")
 	}
-	dir, err := os.MkdirTemp("", "grapevine-postgres-") // another account must be able to enter it
+	dir, err := os.MkdirTemp("", "grapevine-postgres-") // must be accessible to another user
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +111,7 @@ func startPostgres(t *testing.T) *pgx.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = serve.Process.Signal(syscall.SIGINT) // it ends its connections, and then itself
+		_ = serve.Process.Signal(syscall.SIGINT) // it closes its connections and exits
 		_ = serve.Wait()
 	})
 	for {

@@ -10,20 +10,20 @@ import (
 	"grapevine/node/export/tables"
 )
 
-// dialect is how a database differs from others.
+// dialect describes how a database differs from others.
 type dialect struct {
-	kinds map[tables.Kind]string // the types of columns
+	kinds map[tables.Kind]string // column types
 	// value converts a value of node/export/tables.
 	value func(any) any
-	// bytewise follows a text so that it is compared by its bytes, as ids must be.
+	// bytewise is the SQL suffix that makes text compare by bytes, as ids must.
 	bytewise string
-	// comments are statements of their own, not part of that which creates the table.
+	// comments means that comments are separate statements, not part of CREATE TABLE.
 	comments bool
-	// last is a statement for a database whose tables are there, "" for none.
+	// last is a statement to run once the tables exist, or "" for none.
 	last string
 }
 
-// putting returns the statement that writes a row.
+// putSQL returns the statement that writes a row.
 func putting(t *tables.Table) string {
 	var names, marks, sets []string
 	for i, c := range t.Columns {
@@ -40,7 +40,7 @@ func putting(t *tables.Table) string {
 		t.Name, strings.Join(names, ", "), strings.Join(marks, ", "), strings.Join(names[:t.Key], ", "), do)
 }
 
-// ending returns the statement that removes the rows of an object.
+// deleteSQL returns the statement that deletes the rows of an object.
 func ending(t *tables.Table) string {
 	var of []string
 	for _, c := range t.Columns[:t.ID] {
@@ -49,8 +49,8 @@ func ending(t *tables.Table) string {
 	return "DELETE FROM " + t.Name + " WHERE " + strings.Join(of, " AND ")
 }
 
-// create returns the statements that create a table with its indexes and comments, or add what it
-// lacks if it has some of the columns.
+// create returns the statements that create a table with its indexes and comments or, if some of
+// its columns exist, add what is missing.
 func create(t *tables.Table, has []string, d dialect) (all []string) {
 	if has == nil {
 		all = append(all, whole(t, d))
@@ -74,7 +74,7 @@ func create(t *tables.Table, has []string, d dialect) (all []string) {
 	return all
 }
 
-// whole returns the statement that creates a table.
+// createTableSQL returns the statement that creates a table.
 func whole(t *tables.Table, d dialect) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE TABLE %s (", t.Name)
@@ -111,7 +111,7 @@ func column(c tables.Column, d dialect) string {
 
 func literal(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
-// shape describes the tables, one a line, so that a later program finds out what is new.
+// shape describes the tables, one per line, so that a later build can detect what is new.
 func (m *Replica) shape() string {
 	var b strings.Builder
 	for _, t := range tables.All() {
@@ -127,11 +127,12 @@ func (m *Replica) shape() string {
 	return b.String()
 }
 
-// progress is the table that says where a replica is.
+// progress is the name of the table that stores the replica's position.
 const progress = "grapevine_replica"
 
-// prepare creates the tables, and finds out where the replica is. If they lack columns or tables
-// of this build, or the choice of direct posts differs, these are added and everything is taken anew.
+// prepare creates the tables and reads the replica's position. If columns or tables of this build
+// are missing, or the setting for direct posts differs, it updates the schema and copies all data
+// again.
 func (m *Replica) prepare(ctx context.Context) error {
 	there, err := m.db.tables(ctx)
 	if err != nil {
@@ -160,8 +161,8 @@ func (m *Replica) prepare(ctx context.Context) error {
 	return err
 }
 
-// create makes the tables as this build has them, all of them empty. Of those that are there, a
-// replica has made the ones in the shape. They are changed and not replaced, because of views.
+// create sets up this build's tables, all empty. Existing tables belong to a replica only if shape
+// lists them. They are altered rather than replaced, because views may depend on them.
 func (m *Replica) create(ctx context.Context, there map[string][]string, shape string) error {
 	made := map[string]bool{}
 	for line := range strings.Lines(shape) {
@@ -173,7 +174,7 @@ func (m *Replica) create(ctx context.Context, there map[string][]string, shape s
 	if there[progress] == nil {
 		all = append(all, statement{sql: "CREATE TABLE " + progress + " (place TEXT NOT NULL, shape TEXT NOT NULL, behind INTEGER NOT NULL, updated_at " + d.kinds[tables.Time] + " NOT NULL)"})
 	}
-	for _, t := range slices.Backward(tables.All()) { // those that refer to others first
+	for _, t := range slices.Backward(tables.All()) { // referencing tables first
 		switch {
 		case there[t.Name] == nil:
 		case !made[t.Name]:
@@ -193,7 +194,7 @@ func (m *Replica) create(ctx context.Context, there map[string][]string, shape s
 	))
 }
 
-// fields returns a row of texts, and where to scan them.
+// fields returns a row of strings, and the pointers to scan into.
 func fields(columns int) (row []string, into []any) {
 	row = make([]string, columns)
 	for i := range row {
@@ -202,7 +203,7 @@ func fields(columns int) (row []string, into []any) {
 	return row, into
 }
 
-// grouped returns the second texts of rows by their first.
+// grouped groups the second column of rows by the first.
 func grouped(rows [][]string) map[string][]string {
 	by := map[string][]string{}
 	for _, row := range rows {

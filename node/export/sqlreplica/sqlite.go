@@ -16,15 +16,15 @@ import (
 
 var epoch = time.Unix(0, 0).UTC()
 
-// sqlite is a file of SQLite.
+// sqlite is an SQLite database file.
 type sqlite struct {
 	db       *sql.DB
 	conn     *sql.Conn
 	prepared map[string]*sql.Stmt
 }
 
-// sqliteTime is the form of times that SQLite's functions and other programs read. SQLAlchemy takes the
-// fraction for microseconds.
+// sqliteTime is a time layout that SQLite's functions and other programs can read. SQLAlchemy reads
+// the fraction as microseconds.
 const sqliteTime = "2006-01-02 15:04:05.000000"
 
 var sqliteDialect = dialect{
@@ -42,7 +42,7 @@ func openSQLite(ctx context.Context, file string) (database, error) {
 	if file == "" || strings.HasPrefix(file, "//") {
 		return nil, Failure{error: errors.New("sqlite: must be followed by the path of a file"), Do: howToName}
 	}
-	// After a power cut the last commits may be missing, each with its cursor.
+	// A power cut may lose the last commits, but each is lost together with its cursor.
 	options := url.Values{"_pragma": {"synchronous(NORMAL)", "foreign_keys(1)", "busy_timeout(10000)", "cache_size(-65536)"}}
 	db, err := sql.Open("sqlite", "file:"+(&url.URL{Path: file}).EscapedPath()+"?"+options.Encode())
 	if err != nil {
@@ -63,7 +63,8 @@ func (s *sqlite) run(ctx context.Context, all []statement) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			// The transaction must end even if ctx has. It has ended already if the disk is full.
+			// The transaction must be rolled back even if ctx has ended. If the disk is full, it
+			// already has been.
 			_, _ = s.conn.ExecContext(context.WithoutCancel(ctx), "ROLLBACK")
 		}
 	}()
@@ -81,7 +82,7 @@ func (s *sqlite) run(ctx context.Context, all []statement) (err error) {
 }
 
 func (s *sqlite) exec(ctx context.Context, one statement) (sql.Result, error) {
-	if len(one.args) == 0 { // it creates or drops something, once
+	if len(one.args) == 0 { // a one-off statement that creates or drops something
 		return s.conn.ExecContext(ctx, one.sql)
 	}
 	stmt := s.prepared[one.sql]

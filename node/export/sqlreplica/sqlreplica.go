@@ -1,8 +1,8 @@
-// Package sqlreplica keeps the tables of node/export/tables in a SQL database, by the change feed. It is
-// the only code that knows SQLite and what is peculiar to each database.
+// Package sqlreplica maintains the tables of node/export/tables in a SQL database by following the
+// change feed. It is the only code that knows SQLite and the peculiarities of each database.
 //
-// The cursor of the feed is committed together with the rows, so that whenever the program ends,
-// the next one goes on where the rows are.
+// The feed's cursor is committed together with the rows, so that a restart always resumes at the
+// right position.
 package sqlreplica
 
 import (
@@ -21,15 +21,15 @@ import (
 // Feed is the change feed of a node. Client.Changes implements it.
 type Feed func(ctx context.Context, f client.FeedOptions, take func(client.Change) error) error
 
-// database is a SQL database. Its statements have ? for each value.
+// database is a SQL database. Its statements use ? placeholders.
 type database interface {
 	dialect() dialect
-	// tables returns the columns of the tables and views that are there.
+	// tables returns the columns of the existing tables and views.
 	tables(ctx context.Context) (map[string][]string, error)
 	// run executes statements in one transaction. It fails with ErrShared if the last one
 	// changes nothing.
 	run(ctx context.Context, all []statement) error
-	// query reads rows of texts.
+	// query returns rows of strings.
 	query(ctx context.Context, sql string, columns int) (rows [][]string, err error)
 	close() error
 }
@@ -44,7 +44,7 @@ type Replica struct {
 	to     string
 	db     database // nil while the connection is lost
 	direct bool
-	// Told, if not nil, is called after each commit.
+	// OnCommit, if not nil, is called after each commit.
 	Told func(Progress)
 
 	puts, ends map[*tables.Table]string // statements
@@ -56,15 +56,15 @@ type Replica struct {
 	rows       int
 }
 
-// Progress says how far a replica is.
+// Progress describes a replica's progress.
 type Progress struct {
-	Changes int `json:"changes"` // taken since the database was opened
-	Rows    int `json:"rows"`    // written for them
-	Behind  int `json:"behind"`  // about how many changes are still to come, 0 if it has everything
+	Changes int `json:"changes"` // applied since the database was opened
+	Rows    int `json:"rows"`    // written for these changes
+	Behind  int `json:"behind"`  // approximate number of changes remaining, 0 if caught up
 }
 
-// Open opens a database, sqlite:FILE or a URL that begins with postgres://, and creates or
-// completes its tables. Direct says that it is to have direct posts.
+// Open opens a database, given as sqlite:FILE or a postgres:// URL, and creates or updates its
+// tables. If direct is set, the replica includes direct posts.
 func Open(ctx context.Context, to string, direct bool) (*Replica, error) {
 	m := &Replica{to: to, direct: direct, puts: map[*tables.Table]string{}, ends: map[*tables.Table]string{}}
 	for _, t := range tables.All() {
@@ -76,8 +76,8 @@ func Open(ctx context.Context, to string, direct bool) (*Replica, error) {
 	return m, nil
 }
 
-// connect opens the database and reads the cursor there: a commit whose reply was lost may stand,
-// and after a failover the last ones may be missing.
+// connect opens the database and reads the cursor from it: a commit whose reply was lost may have
+// succeeded, and after a failover the last commits may be missing.
 func (m *Replica) connect(ctx context.Context) (err error) {
 	switch scheme, rest, _ := strings.Cut(m.to, ":"); scheme {
 	case "sqlite":
@@ -105,9 +105,9 @@ func (m *Replica) Close() error {
 	return db.close()
 }
 
-// Follow takes changes until ctx ends or the node ends the feed, which returns io.EOF. With once, it
-// returns nil when the tables have everything that the cluster had. Errors of the database are
-// Failures; after a transient one, the next call connects again.
+// Follow applies changes until ctx ends or the node closes the feed, in which case it returns
+// io.EOF. With once, it returns nil when the tables have caught up with the cluster. Database
+// errors are Failures; after a transient one, the next call reconnects.
 func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 	if m.db == nil {
 		if err := m.connect(ctx); err != nil {
@@ -115,7 +115,7 @@ func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 		}
 	}
 	m.waiting, m.changes, m.rows, m.next = m.waiting[:0], 0, 0, m.cursor
-	m.progress.Behind = 1 // at least, until the node says it
+	m.progress.Behind = 1 // assume that it is behind until the node reports otherwise
 	err := feed(ctx, client.FeedOptions{After: m.cursor, Direct: m.direct, Once: once}, func(c client.Change) error {
 		if err := m.take(ctx, c); err != nil {
 			return failure(err)
@@ -124,7 +124,7 @@ func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 	})
 	if f := (Failure{}); errors.As(err, &f) {
 		if f.Transient {
-			_ = m.Close() // f says more
+			_ = m.Close() // f is the more useful error
 		}
 		return err
 	}
@@ -134,10 +134,10 @@ func (m *Replica) Follow(ctx context.Context, feed Feed, once bool) error {
 	return err
 }
 
-// enough is how many statements are committed together while the replica is behind.
+// batchSize is the number of statements per commit while the replica is behind.
 const enough = 5000
 
-// take adds a change, and commits if it is time.
+// apply queues a change, and commits if a commit is due.
 func (m *Replica) take(ctx context.Context, c client.Change) error {
 	var err error
 	switch c.Op {
@@ -155,7 +155,7 @@ func (m *Replica) take(ctx context.Context, c client.Change) error {
 	if err != nil {
 		return err
 	}
-	if c.Cursor != "" { // else it is that of the line before
+	if c.Cursor != "" { // otherwise the previous line's cursor applies
 		m.next = c.Cursor
 	}
 	if c.Op == social.OpMark {
@@ -192,7 +192,7 @@ func (m *Replica) put(c client.Change) error {
 	return nil
 }
 
-// end removes the rows of an object. What belongs to it goes with it.
+// remove deletes the rows of an object, and with them the rows that belong to it.
 func (m *Replica) end(c client.Change) error {
 	for _, t := range tables.Of(c.Type) {
 		if t.Key == t.ID {
@@ -215,7 +215,7 @@ func (m *Replica) endIn(t *tables.Table, id string) error {
 	return nil
 }
 
-// reset removes the accounts of a span, and with them everything that they made.
+// reset deletes the accounts in a span, and with them everything that they created.
 func (m *Replica) reset(c client.Change) error {
 	var span social.Span
 	if err := json.Unmarshal(c.Object, &span); err != nil {
@@ -225,7 +225,7 @@ func (m *Replica) reset(c client.Change) error {
 	return nil
 }
 
-// commit writes what waits, together with the cursor behind it.
+// commit writes the pending statements, together with the cursor that follows them.
 func (m *Replica) commit(ctx context.Context, cursor string) error {
 	now := m.db.dialect().value(time.Now().UTC().Truncate(time.Millisecond))
 	all := append(m.waiting, statement{

@@ -16,7 +16,7 @@ import (
 	"grapevine/services/social"
 )
 
-// script is a feed of given lines.
+// script is a feed with fixed lines.
 type script struct {
 	lines []client.Change
 	after string // of the last call
@@ -58,7 +58,7 @@ func post(cursor, id, author string, tags ...string) client.Change {
 	return put(cursor, social.TypePost, id, social.Post{ID: id, Author: author, Text: "a\x00b", Visibility: social.Public, CreatedAt: at, Tags: tags})
 }
 
-// promises are what a replica does in each database.
+// conformanceTests are the tests that every database must pass.
 var promises = map[string]func(t *testing.T, to string){
 	"the tables have what the feed told":            theTablesHaveWhatTheFeedTold,
 	"a replica goes on where its rows are":          aReplicaGoesOnWhereItsRowsAre,
@@ -97,7 +97,7 @@ func (m *Replica) follow(t *testing.T, s *script) {
 	}
 }
 
-// asked returns the answer to a question, with its columns joined.
+// queryText returns the result of a query, with its columns joined.
 func (m *Replica) asked(t *testing.T, sql string, columns int) string {
 	t.Helper()
 	rows, err := m.db.query(t.Context(), sql, columns)
@@ -122,7 +122,7 @@ func theTablesHaveWhatTheFeedTold(t *testing.T, to string) {
 	if got := m.asked(t, "SELECT count(*), min(u.username) FROM posts p JOIN users u ON u.id = p.author_id JOIN post_tags t ON t.post_id = p.id AND t.tag = 'tea'", 2); got != "2 ada" {
 		t.Errorf("posts about tea: %s", got)
 	}
-	// An edit, a deletion, and the end of an account with all that it had.
+	// An edit, a deletion, and the deletion of an account with all its data.
 	m.follow(t, &script{lines: []client.Change{
 		post("", first, ada, "coffee"), {Op: social.OpDelete, Type: social.TypePost, ID: second},
 		{Op: social.OpDelete, Type: social.TypeUser, ID: bob}, mark("3", 0),
@@ -134,7 +134,7 @@ func theTablesHaveWhatTheFeedTold(t *testing.T, to string) {
 
 func aReplicaGoesOnWhereItsRowsAre(t *testing.T, to string) {
 	m := open(t, to)
-	// The second account has no cursor yet when the node ends the feed.
+	// The second account has no cursor yet when the node closes the feed.
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0), user("", bob, "bob")}})
 	if err := m.Close(); err != nil {
 		t.Fatal(err)
@@ -155,7 +155,7 @@ func aReplicaGoesOnWhereItsRowsAre(t *testing.T, to string) {
 func aResetRemovesThePartAlone(t *testing.T, to string) {
 	m := open(t, to)
 	p := social.NewID(3, at)
-	danish := ada[:10] + "07AA" + ada[14:] // where AA comes after ZZ
+	danish := ada[:10] + "07AA" + ada[14:] // in Danish collation, AA sorts after ZZ
 	m.follow(t, &script{lines: []client.Change{
 		user("", ada, "ada"), user("", bob, "bob"), user("", danish, "aage"), post("", p, ada), mark("1", 0),
 		{Op: social.OpReset, Object: json.RawMessage(`{"from":"0000","to":"07ZZ"}`)}, mark("2", 0),
@@ -177,7 +177,8 @@ func twoReplicasDoNotShareTables(t *testing.T, to string) {
 	}
 }
 
-// anotherChoiceOfPostsFillsTheTablesAnew, since what is missing was told before.
+// changingDirectRefillsTables checks for a full copy, since the feed has already passed the missing
+// posts.
 func anotherChoiceOfPostsFillsTheTablesAnew(t *testing.T, to string) {
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
@@ -230,7 +231,7 @@ func tablesOfAnotherProgramStayAsTheyAre(t *testing.T, to string) {
 	}
 }
 
-// change executes statements without values.
+// change executes statements without arguments.
 func (m *Replica) change(t *testing.T, all ...string) {
 	t.Helper()
 	for _, sql := range all {
@@ -245,7 +246,7 @@ func TestAFullDiskLosesNothing(t *testing.T) {
 	to := "sqlite:" + filepath.Join(t.TempDir(), "full.db")
 	m := open(t, to)
 	m.follow(t, &script{lines: []client.Change{user("1", ada, "ada"), mark("2", 0)}})
-	if _, err := m.db.query(t.Context(), "PRAGMA max_page_count = 1", 1); err != nil { // it stays as large as it is
+	if _, err := m.db.query(t.Context(), "PRAGMA max_page_count = 1", 1); err != nil { // the file cannot grow
 		t.Fatal(err)
 	}
 	var lines []client.Change
@@ -266,7 +267,8 @@ func TestAFullDiskLosesNothing(t *testing.T) {
 	}
 }
 
-// TestAMarkWithTheCursorOfTheLineBeforeItIsEnoughToCommit, since the feed does not repeat a cursor.
+// TestMarkWithoutCursorCommits matters because the feed does not repeat the cursor of the previous
+// line.
 func TestAMarkWithTheCursorOfTheLineBeforeItIsEnoughToCommit(t *testing.T) {
 	t.Parallel()
 	to := "sqlite:" + filepath.Join(t.TempDir(), "last.db")

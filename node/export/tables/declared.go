@@ -9,8 +9,8 @@ import (
 	"grapevine/services/social"
 )
 
-// all declares the tables. Names and kinds of columns stay as they are, since programs of others
-// read them; new columns are optional and come last.
+// all declares the tables. Column names and kinds must not change, since external programs read
+// them; new columns are optional and come last.
 var all = []*Table{
 	{
 		Name: "users", Doc: "The accounts.", Type: social.TypeUser, ID: 1, Key: 1,
@@ -170,7 +170,7 @@ var all = []*Table{
 	},
 }
 
-// tie declares the table of a relation between accounts.
+// relationTable declares the table of a relation between accounts.
 func tie(name, doc, kind, user, other string) *Table {
 	return &Table{
 		Name: name, Doc: doc, Type: kind, ID: 2, Key: 2,
@@ -186,7 +186,7 @@ func owner(name string) Column { return partOf("users", name) }
 
 func partOf(table, name string) Column { return Column{Name: name, Kind: Text, Refers: table} }
 
-// of gives a function over objects of one type the type that all have.
+// of adapts a function on one object type to the signature that all tables share.
 func of[T any](rows func(*T) [][]any) func(any) [][]any {
 	return func(o any) [][]any { return rows(o.(*T)) }
 }

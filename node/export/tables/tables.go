@@ -1,8 +1,8 @@
-// Package tables declares the tables in which SQL databases and files for analysis have the
-// data of a cluster, and how an object of the change feed becomes rows.
+// Package tables declares the tables that hold a cluster's data in SQL databases and analytics
+// files, and how a change feed object is converted to rows.
 //
-// The first columns of a table are the parts of the object's id. So an object is replaced, or
-// removed, with all rows that have these values.
+// The first columns of a table are the parts of the object's id. So replacing or deleting an object
+// affects all rows with these values.
 package tables
 
 import (
@@ -14,7 +14,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Kind is the type of a column. It says what a value is in Go.
+// Kind is the type of a column. It determines the Go type of its values.
 type Kind uint8
 
 // The kinds of columns. The value of an optional column may be nil.
@@ -30,19 +30,21 @@ type Column struct {
 	Name     string
 	Kind     Kind
 	Optional bool
-	// Refers is the table whose first column has this value. Its row is there as long as this
-	// one is. Other columns with ids may name what is not there yet, or no more.
+	// Refers is the table whose first column this column references, as a foreign key: the
+	// referenced row exists as long as this one does. Other id columns may name rows that do not
+	// exist yet, or no longer exist.
 	Refers string
 	Doc    string
 }
 
-// Table is a table. A row is made of an object, and an object may have rows in several tables.
+// Table describes a table. Each row is derived from an object, and an object may have rows in
+// several tables.
 type Table struct {
 	Name    string
 	Doc     string
 	Type    string // of the objects, such as social.TypePost
-	ID      int    // how many columns, from the first, are the parts of the object's id
-	Key     int    // how many columns, from the first, tell a row from all others
+	ID      int    // number of leading columns that hold the parts of the object's id
+	Key     int    // number of leading columns that form the primary key
 	Columns []Column
 	Indexes []string // columns by which rows are looked up, besides the key
 
@@ -58,7 +60,7 @@ type Row struct {
 // All returns all tables. Each comes after those to which it refers.
 func All() []*Table { return slices.Clone(all) }
 
-// Of returns the tables of a type of objects, none if there is none.
+// Of returns the tables for an object type, or none if it has no tables.
 func Of(kind string) []*Table { return byType[kind] }
 
 var byType = func() map[string][]*Table {
@@ -69,8 +71,8 @@ var byType = func() map[string][]*Table {
 	return of
 }()
 
-// Rows returns the rows of an object in all tables of its type. Object is its JSON, as the
-// change feed has it.
+// Rows returns the rows of an object in all tables of its type. Object is its JSON from the change
+// feed.
 func Rows(kind string, object json.RawMessage) ([]Row, error) {
 	made, ok := objects[kind]
 	if !ok {
@@ -98,7 +100,7 @@ func (t *Table) Parts(id string) ([]string, error) {
 	return parts, nil
 }
 
-// objects makes an empty object of each type.
+// objects has a constructor for each object type.
 var objects = map[string]func() any{
 	social.TypeUser:       func() any { return new(social.User) },
 	social.TypeFollow:     func() any { return new(social.Tie) },

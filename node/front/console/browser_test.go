@@ -31,10 +31,10 @@ var (
 	axe   = flag.String("console.axe", "", "the file axe.min.js of axe-core, to check every view with it")
 )
 
-// patience bounds the wait for a page to show something.
+// waitTimeout is how long to wait for a page to show something.
 const patience = 12 * time.Second
 
-// village is a cluster of complete nodes on a simulated network, served over HTTP on the
+// testCluster is a cluster of complete nodes on a simulated network, served over HTTP on the
 // loopback address.
 type village struct {
 	t     *testing.T
@@ -43,11 +43,11 @@ type village struct {
 	urls  []string
 	ids   []p2p.NodeID
 	up    []bool
-	past  string // directory with a file for each node, in which it remembers its past
+	past  string // directory with one history file for each node
 	still []func()
 }
 
-// newVillage starts n nodes. Before that, prepare can write what they remember.
+// newTestCluster starts n nodes. Prepare runs first, and can write their history files.
 func newVillage(t *testing.T, n int, prepare ...func(*village)) *village {
 	t.Helper()
 	v := &village{t: t, net: simnet.New(simnet.Options{Seed: 1, MaxDelay: time.Millisecond}), past: t.TempDir()}
@@ -128,7 +128,7 @@ func chromium(t *testing.T) context.Context {
 	t.Cleanup(cancel)
 	browser, end := chromedp.NewContext(ctx)
 	t.Cleanup(func() {
-		_ = chromedp.Cancel(browser) // waits until it has gone, or its directory could not be removed
+		_ = chromedp.Cancel(browser) // waits for it to exit; otherwise its directory could not be removed
 		end()
 	})
 	if err := chromedp.Do(browser); err != nil {
@@ -150,7 +150,7 @@ func open(browser context.Context, t *testing.T, url string) *tab {
 	return openWith(browser, t, url, chromedp.WithNewBrowserContext())
 }
 
-// another opens a tab that shares the storage of p.
+// openSibling opens a tab that shares the storage of p.
 func (p *tab) another(url string) *tab {
 	p.t.Helper()
 	return openWith(p.ctx, p.t, url)
@@ -215,7 +215,7 @@ func (p *tab) until(expression string) {
 		if ctx.Err() != nil {
 			p.t.Fatalf("never came about: %s: %v; the page shows: %s", expression, err, p.text())
 		}
-		_ = chromedp.Do(ctx, chromedp.Sleep(50*time.Millisecond)) // an end of ctx is seen above
+		_ = chromedp.Do(ctx, chromedp.Sleep(50*time.Millisecond)) // cancellation of ctx is handled above
 	}
 }
 
@@ -267,7 +267,7 @@ func (p *tab) post(text string) {
 	p.shows(".post .text", text)
 }
 
-// shot saves a screenshot on request.
+// screenshot saves a screenshot, if screenshots were requested.
 func (p *tab) shot(name string, width, height int64) {
 	p.t.Helper()
 	if *shots == "" {
@@ -284,7 +284,7 @@ func (p *tab) shot(name string, width, height int64) {
 	p.do(chromedp.ResetViewport())
 }
 
-// accessible has axe look at the page, if there is one.
+// checkAccessible checks the page with axe, if that is available.
 func (p *tab) accessible(what string) {
 	p.t.Helper()
 	if *axe == "" {
@@ -303,7 +303,7 @@ func (p *tab) accessible(what string) {
 	}
 }
 
-// quiet fails the test if the browser has logged errors.
+// checkNoErrors fails the test if the browser has logged errors.
 func (p *tab) quiet() {
 	p.t.Helper()
 	p.mu.Lock()

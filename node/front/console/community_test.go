@@ -11,7 +11,7 @@ import (
 	"grapevine/node/config"
 )
 
-// admin signs somebody up to whom the operator gives that role.
+// admin signs up an account, and has the operator make it an admin.
 func (s *stage) admin(t *testing.T, name string) *account {
 	a, operator := s.join(t, name), &account{t: t, url: s.v.urls[0], token: config.Secret{1}.OperatorToken()}
 	operator.call("PUT", "/v1/users/"+a.id+"/role", map[string]string{"role": "admin"})
@@ -44,7 +44,7 @@ func (p *tab) read(selector string) string {
 	return text
 }
 
-// redrawn waits until a view, drawn again and again, has an element.
+// redrawn redraws a view repeatedly until it has an element.
 func (p *tab) redrawn(selector string) {
 	p.t.Helper()
 	p.until(fmt.Sprintf(`Boolean(document.querySelector(%q)) || (document.querySelector('main[aria-busy]') || dispatchEvent(new Event('again')), false)`, selector))

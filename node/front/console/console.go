@@ -22,21 +22,21 @@ import (
 //go:embed assets
 var embedded embed.FS
 
-// Prefix begins the paths of the page's assets.
+// Prefix is the path prefix of the page's assets.
 const Prefix = "/console/"
 
-// PublicPage is the key of the page to serve at / where operators are not answered: it leaves out
-// what is for them.
+// PublicPage is the key of the page to serve at / on a listener without operator routes. It omits
+// the operator views.
 const PublicPage = "public"
 
-// policy allows the page to run its own modules, to call its own node and to show pictures,
-// and nothing else. With trusted types, browsers refuse to parse strings as markup, so that users'
-// texts cannot inject any, even where our code forgets to escape them.
+// policy allows the page to run its own modules, to call its own node and to show images, and
+// nothing else. With trusted types, browsers refuse to parse strings as markup, so user content
+// cannot inject any, even where our code forgets to escape it.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' https: data: blob:; media-src 'self' blob:; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// asset is an embedded file, plain and compressed. It is compressed for the first browser, not at
-// the start of every node.
+// asset is an embedded file, plain and compressed. It is compressed on first use, not at node
+// startup.
 type asset struct {
 	contentType, tag string
 	plain            []byte
@@ -90,7 +90,7 @@ func Permalink(path string) string {
 	return "/#/user/" + url.PathEscape(first)
 }
 
-// lean blanks a script's comment lines, which preserves line numbers.
+// stripComments blanks a script's comment lines, which preserves line numbers.
 func lean(script []byte) []byte {
 	kept := make([]byte, 0, len(script))
 	for line := range bytes.Lines(script) {
@@ -109,7 +109,7 @@ func newAsset(name string, content []byte) asset {
 }
 
 func pack(content []byte) []byte {
-	var packed bytes.Buffer // takes all that is written
+	var packed bytes.Buffer // writes to it cannot fail
 	w, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression)
 	_, _ = w.Write(content)
 	_ = w.Close()
@@ -152,7 +152,7 @@ func acceptsGzip(r *http.Request) bool {
 	return false
 }
 
-// Matches reports whether an If-None-Match names a tag.
+// Matches reports whether an If-None-Match header contains a tag.
 func Matches(wanted, tag string) bool {
 	for candidate := range strings.SplitSeq(wanted, ",") {
 		candidate = strings.TrimPrefix(strings.TrimSpace(candidate), "W/")

@@ -16,7 +16,7 @@ import (
 	"github.com/coder/websocket/wsjson"
 )
 
-// preferences keep Firefox from asking anything but the loopback address.
+// preferences keep Firefox from contacting anything but the loopback address.
 const preferences = `user_pref("network.proxy.type", 1);
 user_pref("network.proxy.http", "127.0.0.1");
 user_pref("network.proxy.http_port", 9);
@@ -26,7 +26,7 @@ user_pref("datareporting.policy.dataSubmissionEnabled", false);
 user_pref("browser.aboutwelcome.enabled", false);
 `
 
-// visit signs up, posts, and looks at every view. It returns what does not look as it should.
+// visit signs up, posts, and opens every view. It returns the problems that it finds.
 const visit = `(async () => {
   const until = async (test) => {
     for (let i = 0; i < 1200; i++) {
@@ -52,13 +52,13 @@ const visit = `(async () => {
   return wrong;
 })()`
 
-// fox is a connection to Firefox by the protocol WebDriver BiDi.
+// firefoxConn is a WebDriver BiDi connection to Firefox.
 type fox struct {
 	t    *testing.T
 	ctx  context.Context
 	conn *websocket.Conn
 	last int
-	said []string // errors of pages
+	said []string // errors that pages logged
 }
 
 type reply struct {

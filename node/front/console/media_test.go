@@ -10,8 +10,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// pastes draws a picture and pastes it into an element, as a browser does with one that was
-// copied.
+// pastes draws an image and pastes it into an element, as a browser does from the clipboard.
 const pastes = `(async (box) => {
 	const paper = Object.assign(document.createElement('canvas'), { width: 900, height: 300 }), pen = paper.getContext('2d');
 	pen.fillStyle = 'teal';
@@ -51,7 +50,7 @@ func pasting(t *testing.T, s *stage) {
 	p.until(`Boolean(document.querySelector('.quote .face')) && document.querySelector('.quote .thumbnails img').naturalWidth > 0`)
 }
 
-// recorded returns the files of another package's test data, as a browser opens it.
+// mediaTestFiles returns files from another package's test data, as paths that a browser can open.
 func recorded(t *testing.T, pattern string) []string {
 	t.Helper()
 	found, err := filepath.Glob(filepath.Join("../../../services", pattern))
@@ -66,7 +65,7 @@ func recorded(t *testing.T, pattern string) []string {
 	return found
 }
 
-// Each recording is chosen and posted, and the browser plays what the node has left of it.
+// Each file is selected and posted, and the browser plays the version that the node has processed.
 func choosing(t *testing.T, s *stage) {
 	p := s.page(s.join(t, "filmer"), "#/home")
 	p.visible("#post-text")
@@ -80,7 +79,7 @@ func choosing(t *testing.T, s *stage) {
 	p.until("window.progressed")
 }
 
-// drops drops a file on an element, as from a folder.
+// drops drops a file on an element, as if dragged from a folder.
 const drops = `((box) => {
 	const dataTransfer = new DataTransfer();
 	dataTransfer.items.add(new File(['no picture'], 'notes.txt', { type: 'text/plain' }));

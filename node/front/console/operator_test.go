@@ -20,8 +20,8 @@ import (
 	"grapevine/p2p"
 )
 
-// rememberYesterday lets all nodes remember 42 requests per second until four hours ago,
-// and 7 since then, until after the test.
+// seedHistory gives all nodes a load history of 42 requests per second until four hours ago, and 7
+// from then until after the test.
 func rememberYesterday(v *village) {
 	hour, day := client.NodeHistory{Figures: map[string][]float64{}}, client.NodeHistory{Figures: map[string][]float64{}}
 	note := func(h *client.NodeHistory, at time.Time, rate float64) {
@@ -50,7 +50,7 @@ func rememberYesterday(v *village) {
 	}
 }
 
-// operate opens a view for operators, as one who has given the token.
+// openAsOperator opens an operator view, with the operator token already entered.
 func operate(browser context.Context, t *testing.T, url, view string) *tab {
 	t.Helper()
 	p := open(browser, t, url)
@@ -74,7 +74,7 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	p.until(`document.querySelectorAll('#copies .cells .whole').length === 8`)
 	p.shows("#events li", "node-c joined")
 
-	// Figures, with a yesterday that survives a reload.
+	// Charts, including yesterday's history, which survives a reload.
 	earlier := func(figure string) string {
 		return `(() => {
   const plot = document.querySelector('.plot');
@@ -107,11 +107,11 @@ func TestOperatorsSeeAllAtOneLook(t *testing.T) {
 	p.shows("#machines tr", "unreachable")
 	p.shows("#copies", "8 under-replicated partitions")
 	p.shows("#events li", "node-c stopped answering")
-	p.shows(".chart .now", "node-c –") // and not the last figure that it had
+	p.shows(".chart .now", "node-c –") // not its last known value
 	p.quiet()
 	p.shot("cluster-down", 1440, 1000)
 	p.do(chromedp.Reload())
-	p.until(earlier("node-c 42")) // as the others remember
+	p.until(earlier("node-c 42")) // from the other nodes' history
 	p.goTo("#/cluster/nodes")
 	p.shows("th", "Headroom")
 	p.shows("tbody tr", "unreachable")
@@ -176,9 +176,8 @@ func TestANodeThatIsCutOffSuspectsItself(t *testing.T) {
 	p.quiet()
 }
 
-// The page is served at an address of its own, which can stop and start to answer.
-// Whoever reaches only the API has a page without the cluster, and asks for nothing that is
-// refused.
+// A user who can reach only the API gets a page without the cluster views, which makes no request
+// that would be rejected.
 func TestWhereOperatorsAreNotAnsweredThePageLeavesThemOut(t *testing.T) {
 	t.Parallel()
 	v := newVillage(t, 1)
@@ -220,7 +219,7 @@ func TestNothingStaysGreenWhenTheNodeOfThePageDies(t *testing.T) {
 	p.until(`document.querySelector('#lost-node a').href === 'http://node-b:7400/#/cluster'`)
 	p.until(`document.querySelector('#operator').matches('.old') && !document.querySelector('#verdict.ok')`)
 	p.goTo("#/public")
-	p.goTo("#/cluster/traffic") // whose modules must come, too
+	p.goTo("#/cluster/traffic") // its modules must be loaded too
 
 	var listen net.ListenConfig
 	listener, err := listen.Listen(t.Context(), "tcp", address)

@@ -19,7 +19,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// stage is what the tests of the people's views share: one browser, and one cluster.
+// fixture is shared by the tests of the member views: one browser and one cluster.
 type stage struct {
 	browser context.Context
 	v       *village
@@ -90,7 +90,7 @@ type account struct {
 	id, name, token string
 }
 
-// join signs somebody up. The name is the test's own, because tests share the cluster.
+// join signs up an account. The name must be unique to the test, because tests share the cluster.
 func (s *stage) join(t *testing.T, name string) *account {
 	t.Helper()
 	a := &account{t: t, url: s.v.urls[0], name: name}
@@ -125,7 +125,7 @@ func (a *account) call(method, path string, body any) map[string]any {
 	return out
 }
 
-// post publishes a post and returns its id. More members follow as names and values.
+// post publishes a post and returns its id. More holds further JSON members, as name, value pairs.
 func (a *account) post(text string, more ...string) string {
 	a.t.Helper()
 	body := map[string]any{"text": text}
@@ -155,8 +155,7 @@ func (s *stage) page(a *account, hash string) *tab {
 	return p
 }
 
-// refreshed waits until an expression is true of a page that does at once what it else does
-// from time to time.
+// refreshed triggers the page's periodic refresh until an expression is true.
 func (p *tab) refreshed(expression string) {
 	p.t.Helper()
 	p.until(`(document.dispatchEvent(new Event('visibilitychange', { bubbles: true })), ` + expression + `)`)
@@ -174,7 +173,7 @@ func newcomer(t *testing.T, s *stage) {
 	bob.shows("#live", "live")
 	ada.goTo("#/home")
 	ada.post("🍇 Grapes are ripe #harvest")
-	bob.shows(".post .text", "🍇 Grapes are ripe #harvest") // on another node, without being asked for
+	bob.shows(".post .text", "🍇 Grapes are ripe #harvest") // on another node, without a reload
 	bob.shows(`.post .text a[href="#/tag/harvest"]`, "#harvest")
 	bob.click(".post .like")
 	bob.visible(`.post .like[aria-pressed="true"]`)
@@ -285,7 +284,7 @@ func deepLink(t *testing.T, s *stage) {
 	p.fill("#login-name", "deep")
 	p.fill("#login-word", "a long password")
 	p.click("#login [type=submit]")
-	p.shows("h1", "Settings") // as it was asked for
+	p.shows("h1", "Settings") // the page that was requested
 	p.run(`history.back()`)
 	p.shows("h1", "Public")
 }
@@ -301,7 +300,7 @@ func visitors(t *testing.T, s *stage) {
 	p.until(`document.activeElement.className === 'skip'`)
 	p.do(chromedp.KeyEvent(kb.Enter))
 	p.until(`document.activeElement.id === 'main'`)
-	p.shows("h1", "#visited") // and not: there is no such page
+	p.shows("h1", "#visited") // rather than "there is no such page"
 	p.click(".post .like")
 	p.visible("#login")
 }
@@ -370,7 +369,7 @@ func overtaken(t *testing.T, s *stage) {
 	a.call("PATCH", "/v1/posts/"+id, map[string]string{"text": "as it is"})
 	p.shows(".post .text", "as it is")
 	p.run(`held[0]()`)
-	p.refreshed(`held.length === 2`) // so the first is over
+	p.refreshed(`held.length === 2`) // so the first has finished
 	p.shows(".post .text", "as it is")
 }
 
@@ -416,7 +415,8 @@ func messages(t *testing.T, s *stage) {
 	p.until(`document.querySelector('li.notice') && !document.querySelector('li.unread')`)
 }
 
-// getsNoMessage checks that the newest direct post of a reader mentions a, and is not for a.
+// getsNoMessage checks that the reader's newest direct post mentions a in its text, but is not
+// addressed to a.
 func (a *account) getsNoMessage(t *testing.T, reader *account) {
 	t.Helper()
 	last := reader.call("GET", "/v1/conversations", nil)["items"].([]any)[0].(map[string]any)["last_post"].(map[string]any)
@@ -452,7 +452,7 @@ func reposts(t *testing.T, s *stage) {
 	p.until(`!document.querySelector('[data-act=remove]')`)
 	p.run(`new MutationObserver(() => { window.released ||= document.querySelector('.post .repost')?.ariaPressed === 'false' }).observe(document.body, { childList: true, subtree: true, attributes: true })`)
 	p.click(".post .repost")
-	p.until(`window.released === true`) // the next refresh takes the post away
+	p.until(`window.released === true`) // the next refresh removes the post
 	p.refreshed(`!document.querySelector('.post')`)
 }
 
@@ -515,7 +515,7 @@ func drafts(t *testing.T, s *stage) {
 	p.until(`![localStorage, sessionStorage].flatMap(Object.keys).some(name => name.startsWith('draft'))`)
 }
 
-// holdReply keeps the reply to the next POST from the page, until it calls window.answer.
+// holdReply withholds the reply to the page's next POST until window.answer is called.
 const holdReply = `{ delete window.answer; const really = fetch; window.fetch = async (path, how) => {
 	const reply = await really(path, how);
 	if (how?.method === 'POST' && /v1.(posts|notifications)$/.test(path) && !window.answer) await new Promise((answer) => { window.answer = answer });
@@ -534,7 +534,7 @@ func meanwhile(t *testing.T, s *stage) {
 	p.shows("#say", "Posted")
 	p.until(`document.querySelector('#post-text').value === 'the second' && document.querySelectorAll('.tray li').length === 1`)
 
-	p.goTo("#/me") // where no stream brings it
+	p.goTo("#/me") // where no stream delivers it
 	p.visible(".profile")
 	p.shows(".post .text", "the first")
 	p.do(chromedp.KeyEvent("c"))
@@ -591,7 +591,7 @@ func links(t *testing.T, s *stage) {
 	p.until(`[...document.querySelectorAll('.post .text a[target]')].every(n => n.rel.includes('noopener'))`)
 }
 
-// library is the web of the tests. It has one page.
+// fakeWeb stands in for the web in tests. It has one page.
 type library struct{}
 
 func (library) Get(_ context.Context, url string) (string, io.ReadCloser, error) {
@@ -627,7 +627,7 @@ func markup(t *testing.T, s *stage) {
 	p.goTo("#/search?q=%3Cimg%20src%3Dx&type=users")
 	p.until(`document.querySelector('#q')?.value === '<img src=x'`)
 	p.until(`window.broken === undefined && document.querySelector('main img, main script, #bold') === null`)
-	// Were a line to forget, the browser itself would refuse.
+	// Even if our code forgot to escape something, the browser would reject the markup.
 	p.until(`(() => { try { document.body.innerHTML = '<b>x</b>'; return false } catch { return true } })()`)
 }
 
@@ -647,7 +647,7 @@ func completion(t *testing.T, s *stage) {
 	}
 }
 
-// finds waits until a search, whose index follows the writes, has a result.
+// finds waits until a search has a result, since the index is updated asynchronously.
 func (a *account) finds(kind, word string) {
 	a.t.Helper()
 	for begun := time.Now(); len(a.call("GET", "/v1/search?type="+kind+"&q="+word, nil)["items"].([]any)) == 0; time.Sleep(20 * time.Millisecond) {
@@ -841,7 +841,7 @@ func keys(t *testing.T, s *stage) {
 	p.shows("h1", "Notifications")
 	p.do(chromedp.KeyEvent("/"))
 	p.until(`document.activeElement.id === 'q'`)
-	p.do(chromedp.KeyEvent("c?")) // is text there
+	p.do(chromedp.KeyEvent("c?")) // plain text there, not shortcuts
 	p.until(`document.activeElement.value.endsWith('c?') && !document.querySelector('dialog')`)
 }
 
@@ -860,7 +860,7 @@ func phone(t *testing.T, s *stage) {
 	p.goTo("#/menu")
 	p.until(`['Channels', 'Lists', 'Profile', 'Settings', 'About', 'Log out'].every(name => ` + onScreen + `.includes(name))`)
 
-	// The cluster stays out of sight until a member asks for it.
+	// The cluster stays hidden until a member opens it.
 	p.until(`!/Cluster|node-/.test(document.body.textContent)`)
 	p.goTo("#/about")
 	p.click("#server summary")

@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// senderRate is how many questions over UDP a network of senders may ask in a
-	// second, and senderBurst how many at once.
+	// senderRate is how many UDP queries a sender network may make per second, and senderBurst how
+	// many in a burst.
 	senderRate  = 100
 	senderBurst = 200
 	senderCells = 1 << 12
 )
 
-// senders are token buckets of networks in constant memory. A cell holds the time at
-// which its bucket will be full again (the generic cell rate algorithm). Networks with
-// the same cell share its tokens; the hash cannot be predicted.
+// senders holds a token bucket for each network, in constant memory. A cell holds the time at which
+// its bucket will be full again (the generic cell rate algorithm). Networks with the same cell
+// share its tokens; the hash cannot be predicted.
 type senders struct {
 	seed  maphash.Seed
 	cells [senderCells]atomic.Int64 // Unix nanoseconds
@@ -25,7 +25,7 @@ type senders struct {
 
 func newSenders() *senders { return &senders{seed: maphash.MakeSeed()} }
 
-// admit takes a token of the sender's network, if there is one.
+// admit takes a token from the bucket of the sender's network, if one is available.
 func (s *senders) admit(addr netip.Addr, now time.Time) bool {
 	const interval, whole = int64(time.Second / senderRate), int64(senderBurst) * int64(time.Second/senderRate)
 	cell := &s.cells[maphash.Comparable(s.seed, network(addr))%senderCells]

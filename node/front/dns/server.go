@@ -20,26 +20,27 @@ import (
 )
 
 const (
-	// TTL is how long answers may be kept.
+	// TTL is how long answers may be cached.
 	TTL = 5 * time.Second
-	// MaxNodes bounds the nodes in an answer. Each node's own name is known beyond that,
-	// since another server, to which others are nearer, may have given it.
+	// MaxNodes is the maximum number of nodes in an answer. The names of further nodes still
+	// resolve, since another server, with different nearest nodes, may have returned them.
 	MaxNodes = 8
 
-	// fresh is how long a list of nodes counts as current.
+	// refreshAge is how long a list of nodes counts as current.
 	fresh = time.Second
-	// ioTimeout bounds reading a question and sending an answer over TCP.
+	// ioTimeout is the timeout for reading a query and for sending an answer over TCP.
 	ioTimeout = 2 * time.Second
-	// maxConns bounds the TCP connections, and maxQuestions the questions on one.
+	// maxConns is the maximum number of TCP connections, and maxQuestions that of queries per
+	// connection.
 	maxConns     = 64
 	maxQuestions = 32
-	// closeTime bounds the wait for questions under way.
+	// closeTime is how long Close waits for queries in progress.
 	closeTime = time.Second
 )
 
 // Node is a healthy node of the cluster.
 type Node struct {
-	Label string // names it below the cluster's name: a-z, A-Z, 0-9 and -
+	Label string // its subdomain of the cluster's name: a-z, A-Z, 0-9 and -
 	Addr  netip.Addr
 	Port  uint16 // of its API
 	HTTPS bool
@@ -47,9 +48,9 @@ type Node struct {
 
 // Config is what a Server needs. All fields are required.
 type Config struct {
-	// Listen is the HOST:PORT of UDP and TCP; port 0 is one of the system's choice.
+	// Listen is the HOST:PORT for UDP and TCP; with port 0, the system chooses one.
 	Listen string
-	// Name is the domain name that is answered for, with or without its last dot.
+	// Name is the domain name to serve, with or without its trailing dot.
 	Name string
 	// Nodes returns the healthy nodes, nearest first. It is called at most once a second
 	// and never concurrently, and Close waits for it.
@@ -58,7 +59,7 @@ type Config struct {
 	Metrics prometheus.Registerer
 }
 
-// Server answers until it is closed.
+// Server answers queries until it is closed.
 type Server struct {
 	zone    zone
 	nodes   func() []Node
@@ -76,7 +77,7 @@ type Server struct {
 	closed bool
 }
 
-// New binds both protocols to one port and answers.
+// New binds both protocols to one port and starts serving.
 func New(c Config) (*Server, error) {
 	s := &Server{
 		zone: zone{name: dns.CanonicalName(c.Name)}, nodes: c.Nodes, log: c.Log, senders: newSenders(),
@@ -95,8 +96,8 @@ func New(c Config) (*Server, error) {
 	return s, nil
 }
 
-// listenTries bounds the attempts to find a port that the system chooses, since one that
-// is free for UDP need not be free for TCP.
+// listenTries is the maximum number of attempts to bind a system-chosen port, since one that is
+// free for UDP need not be free for TCP.
 const listenTries = 8
 
 func listen(addr string) (net.PacketConn, net.Listener, error) {
@@ -134,7 +135,7 @@ func (s *Server) serve(server *dns.Server) {
 // Addr is the HOST:PORT that is bound.
 func (s *Server) Addr() string { return s.addr }
 
-// Close ends questions under way and returns when nothing runs.
+// Close ends the queries in progress, and returns when all work has stopped.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	s.closed = true
@@ -157,8 +158,8 @@ func (s *Server) answer(w dns.ResponseWriter, question *dns.Msg) {
 	reply := new(dns.Msg)
 	sender, isUDP := w.RemoteAddr().(*net.UDPAddr)
 	if isUDP && !s.senders.admit(sender.AddrPort().Addr(), time.Now()) {
-		// A genuine sender asks again over TCP. If the address is forged, its victim
-		// receives no more than was sent here.
+		// A genuine sender retries over TCP. If the address is forged, the victim receives no more
+		// bytes than the query had.
 		reply.SetReply(question)
 		reply.Truncated = true
 		extend(reply, question)
@@ -174,8 +175,8 @@ func (s *Server) answer(w dns.ResponseWriter, question *dns.Msg) {
 	}
 }
 
-// current returns the healthy nodes, at most TTL old. If the list is older than fresh, it
-// is refreshed in the background, since a hanging node can delay that by a second.
+// current returns the healthy nodes, at most TTL old. If the list is older than refreshAge, it is
+// refreshed in the background, since a hanging node can delay that by a second.
 func (s *Server) current() []Node {
 	s.mu.Lock()
 	known, age := s.known, time.Since(s.asked)

@@ -46,8 +46,8 @@ func (z zone) reply(m, question *dns.Msg, nodes []Node) {
 	}
 }
 
-// extend answers EDNS (RFC 6891) with the only size of packets that is used here, and
-// reports whether its version is known.
+// answerEDNS answers EDNS (RFC 6891) with the only packet size that this server uses, and reports
+// whether the query's EDNS version is supported.
 func extend(m, question *dns.Msg) bool {
 	asked := question.IsEdns0()
 	if asked == nil {
@@ -79,8 +79,7 @@ func (z zone) records(m *dns.Msg, name string, kind uint16, nodes []Node) bool {
 	return false
 }
 
-// own adds the records of the zone's name. ANY is answered with as little as RFC
-// 8482 allows.
+// apex adds the records of the zone's own name. ANY gets the minimal answer that RFC 8482 allows.
 func (z zone) own(m *dns.Msg, kind uint16, nodes []Node) {
 	near := nodes[:min(len(nodes), MaxNodes)]
 	switch kind {
@@ -123,8 +122,8 @@ func (z zone) services(m *dns.Msg, name string, kind uint16, nodes []Node, https
 	}
 }
 
-// soa returns the SOA record, by which resolvers cache negative answers no longer than
-// others.
+// soa returns the SOA record, which makes resolvers cache negative answers no longer than positive
+// ones.
 func (z zone) soa() dns.RR {
 	seconds := uint32(TTL.Seconds())
 	return &dns.SOA{
@@ -133,7 +132,7 @@ func (z zone) soa() dns.RR {
 	}
 }
 
-// appendAddress adds an address if it is of the kind asked for.
+// appendAddress adds an address if it is of the requested type.
 func appendAddress(to []dns.RR, name string, kind uint16, addr netip.Addr) []dns.RR {
 	switch {
 	case kind == dns.TypeA && addr.Is4():

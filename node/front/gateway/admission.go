@@ -12,13 +12,13 @@ import (
 	"grapevine/store"
 )
 
-// The concurrency limit follows the request durations: it is about the number of requests
-// that the node finishes within targetLatency. It uses medians, because some kinds of requests
-// take a thousand times as long as others and the mix changes.
+// The concurrency limit adapts to request durations: it is about the number of requests that the
+// node finishes within targetLatency. It uses medians, because some kinds of requests take a
+// thousand times as long as others and the mix changes.
 const (
 	minLimit = 16 // lower bound of the limit, unless MaxInFlight is less
-	// targetLatency is the median duration above which the limit falls. Waiting a little serves
-	// people better than a refusal.
+	// targetLatency is the median duration above which the limit falls. A short wait is better for
+	// users than a rejection.
 	targetLatency = time.Second
 	smoothing     = 0.2 // weight of a new limit, per window
 	windowTime    = time.Second / 10
@@ -27,8 +27,8 @@ const (
 	// busyShare is the share of the limit above which no client gets more than its fair
 	// share. The rest is reserved for clients with few requests.
 	busyShare = 0.75
-	// readShare is the share of the limit that writes leave free. They wait for disks and other
-	// nodes, and would otherwise take all places.
+	// readShare is the share of the limit that is reserved for reads. Writes wait for disks and
+	// other nodes, and would otherwise use up the whole limit.
 	readShare = 0.125
 )
 
@@ -52,7 +52,7 @@ func (x *Exchange) admit() (leave func(), err error) {
 	}
 	pool, writes := x.gateway.admission, !x.reads()
 	if x.policy.LongPoll > 0 {
-		pool, writes = x.gateway.longPolls, false // there are no reads to reserve places for
+		pool, writes = x.gateway.longPolls, false // there are no reads to reserve capacity for
 	}
 	switch pool.enter(who, writes) {
 	case full:
@@ -73,9 +73,9 @@ func tooBusy() error {
 	return NewError(Overloaded, "", "the node is overloaded; try again later or try another node")
 }
 
-// admission bounds the requests in flight: in total by what the node can do and, when it
-// is nearly full, by a fair share for each client. It rejects requests before any work is
-// spent on them, instead of letting queues grow.
+// admission limits the requests in flight: in total to the node's capacity and, when it is nearly
+// full, to a fair share for each client. It rejects requests before any work is spent on them,
+// instead of letting queues grow.
 type admission struct {
 	most float64
 
@@ -94,7 +94,7 @@ func newAdmission(most int) *admission {
 	return &admission{most: float64(most), limit: float64(most), clients: map[string]int{}}
 }
 
-// enter decides on a request of a client, and counts it if it is admitted.
+// enter decides whether to admit a client's request, and counts it if so.
 func (a *admission) enter(client string, writes bool) decision {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -152,7 +152,7 @@ func (a *admission) leave(client string, took time.Duration, counts bool, now ti
 	}
 }
 
-// adjust updates the limit by a median duration.
+// adjust updates the limit from a median duration.
 func (a *admission) adjust(median time.Duration) {
 	gradient := min(max(targetLatency.Seconds()/median.Seconds(), 0.5), 1)
 	next := a.limit*gradient + math.Sqrt(a.limit)

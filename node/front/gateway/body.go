@@ -35,9 +35,9 @@ func (x *Exchange) bufferBody() error {
 // Body returns the body that was read because of Policy.MaxBody. Request.Body has it too.
 func (x *Exchange) Body() []byte { return x.body }
 
-// Upload passes a body of up to limit bytes to read. Neither the body nor the reply has a
-// deadline as a whole; the client must not stall. If the body could not be received, the error
-// says why, whatever read made of that.
+// Upload passes a body of up to limit bytes to read. Neither the body nor the reply has an overall
+// deadline, but the client must not stall. If the body could not be received, Upload returns that
+// error, whatever read returned.
 func (x *Exchange) Upload(limit int64, read func(body io.Reader) error) error {
 	if x.Request.ContentLength > limit {
 		return x.TooLarge(limit)
@@ -54,7 +54,7 @@ func (x *Exchange) Upload(limit int64, read func(body io.Reader) error) error {
 	return err
 }
 
-// pacedReader reads a body with a deadline for each read, and keeps the error of a failed one.
+// pacedReader reads a body with a deadline for each read, and records the error of a failed one.
 type pacedReader struct {
 	x      *Exchange
 	from   io.Reader
@@ -75,8 +75,8 @@ func (r *pacedReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// closeAfterReply is for a body that was not read to its end: the next request could not be
-// found on the connection.
+// closeAfterReply closes the connection after a body that was not read to its end, since the start
+// of the next request could not be found.
 func (x *Exchange) closeAfterReply() { x.Header().Set("Connection", "close") }
 
 // TooLarge returns the error for a body of more than limit bytes, which is left unread.

@@ -2,9 +2,9 @@ package gateway
 
 import "net/http"
 
-// CORS lists the headers that pages of other origins may use, beyond those that browsers
-// always allow, separated by commas. Allowing any origin is safe because requests are
-// authorized by a token that the page holds, never by cookies.
+// CORS lists, separated by commas, the headers that pages of other origins may use beyond those
+// that browsers always allow. Allowing any origin is safe because requests are authorized by a
+// token that the page holds, never by cookies.
 type CORS struct {
 	RequestHeaders, ReplyHeaders string
 }

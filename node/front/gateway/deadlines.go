@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// No client can hold a connection by sending or reading nothing. A deadline is set only
-// while the node waits for the client: over HTTP/2 it is a timer that would also end a
-// request whose handler works between two reads or writes.
+// No client can hold a connection open by stalling. A deadline is set only while the node waits for
+// the client: over HTTP/2 it is a timer that would also end a request whose handler is working
+// between two reads or writes.
 const (
-	// bodyTimeout bounds the time to receive the body of an ordinary request.
+	// bodyTimeout is the timeout for receiving the body of an ordinary request.
 	bodyTimeout = 5 * time.Second
-	// StallTimeout bounds how long the client of an upload, a download or a stream may send or
-	// read nothing. While a backup waits, the engine has to keep the state that it reads.
+	// StallTimeout is how long the client of an upload, a download or a stream may go without
+	// sending or reading. While a backup waits, the engine has to retain the state that it reads.
 	StallTimeout = 30 * time.Second
-	// drainTimeout bounds the time to receive the rest of a body that was not read: net/http
-	// waits for it before it sends the reply, or reads the next request.
+	// drainTimeout is the timeout for receiving the rest of an unread body. net/http waits for that
+	// before it sends the reply or reads the next request.
 	drainTimeout = time.Second
 )
 
@@ -28,21 +28,21 @@ func (x *Exchange) readBefore(t time.Time) { _ = http.NewResponseController(x.w)
 
 func (x *Exchange) writeBefore(t time.Time) { _ = http.NewResponseController(x.w).SetWriteDeadline(t) }
 
-// awaitBody bounds the time for the request's body, if it has one, whoever reads it.
+// awaitBody sets the deadline for the request's body, if it has one, no matter who reads it.
 func (x *Exchange) awaitBody() {
 	if x.unread = x.Request.Body != nil && x.Request.Body != http.NoBody; x.unread {
 		x.readBefore(x.start.Add(bodyTimeout))
 	}
 }
 
-// received lifts the deadline of a body that was read to its end. It would later cancel the
-// request's context.
+// received clears the deadline of a body that was read to its end. Otherwise it would later cancel
+// the request's context.
 func (x *Exchange) received() {
 	x.unread = false
 	x.readBefore(time.Time{})
 }
 
-// setFinalDeadlines bounds the time for what is left to receive and to send when the handler
+// setFinalDeadlines sets the deadlines for what is left to receive and to send after the handler
 // has returned.
 func (x *Exchange) setFinalDeadlines() {
 	if x.unread {
@@ -53,7 +53,7 @@ func (x *Exchange) setFinalDeadlines() {
 	}
 }
 
-// Pace lifts the deadline of the whole reply, and returns a writer with one for each write.
+// Pace clears the reply's overall deadline, and returns a writer with a deadline for each write.
 func (x *Exchange) Pace() io.Writer {
 	x.paced = true
 	x.writeBefore(time.Time{})

@@ -18,8 +18,8 @@ import (
 type Class struct {
 	Status int
 	Name   string // for programs
-	Title  string // for people
-	Retry  bool   // trying again in a second may help
+	Title  string // human-readable name
+	Retry  bool   // a retry in a second may succeed
 }
 
 // The classes of errors, in the order of their status.
@@ -58,9 +58,9 @@ var kinds = map[social.Kind]Class{
 	social.NoSpace:         NoSpace,
 }
 
-// causes maps errors of the store and of the context. The first entry found in an error's
-// chain applies. Entries marked specific take precedence over the social.Kind that a
-// service wrapped around them, because they tell a client more.
+// causes maps errors of the store and of the context. The first entry found in an error's chain
+// applies. Entries marked specific take precedence over the social.Kind that a service wrapped
+// around them, because they are more informative.
 var causes = []struct {
 	err      error
 	class    Class
@@ -82,7 +82,7 @@ var causes = []struct {
 	{context.Canceled, Canceled, false, "the request was canceled"},
 }
 
-// Error is what a client is told of a failed request, in no particular format.
+// Error describes a failed request to the client, independently of the reply format.
 type Error struct {
 	Class
 	Field  string      // the member, parameter or header that is wrong, if any
@@ -115,7 +115,7 @@ func (x *Exchange) Fail(err error) {
 	x.front.WriteError(x, e)
 }
 
-// Classify returns what the client is told of any error. An unknown error is a bug in
+// Classify converts any error to the Error that the client gets. An unknown error is a bug in
 // Grapevine: it is logged under the request's id, and its text is not sent.
 func (x *Exchange) Classify(err error) *Error {
 	if known, ok := errors.AsType[*Error](err); ok {

@@ -20,7 +20,8 @@ import (
 // token and the number of copies just before the header is sent.
 type Exchange struct {
 	// Request has the timeout, the trace, the store.Request and the client's address in its
-	// context. A front that routes a copy puts that here, so that logs and metrics get its Pattern.
+	// context. A front that routes a copy of it stores the copy here, so that logs and metrics get
+	// its Pattern.
 	Request *http.Request
 
 	gateway *Gateway
@@ -37,12 +38,12 @@ type Exchange struct {
 
 	status  int   // 0 until the header is written
 	written int64 // bytes of the reply's body
-	unread  bool  // a part of the request's body may still come
+	unread  bool  // part of the request's body may still arrive
 	paced   bool  // the reply has a deadline for each write instead of one for the whole
-	relayed bool  // the reply is another node's
+	relayed bool  // the reply came from another node
 }
 
-// serve takes a request through all steps.
+// serve runs a request through all steps.
 func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	cfg := &x.gateway.cfg
 	x.w, x.Request, x.client, x.start = w, r, r.Context(), time.Now()
@@ -50,7 +51,7 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	x.store.Writes = r.Method != http.MethodGet && r.Method != http.MethodHead
 	ctx, cancel := context.WithTimeout(r.Context(), cfg.Timeout+x.policy.LongPoll)
 	defer cancel()
-	if _, traced := trace.Of(ctx); !traced { // or the forwarding call has a span
+	if _, traced := trace.Of(ctx); !traced { // otherwise the forwarding call already has a span
 		ctx, x.span = cfg.Tracer.Serve(ctx, r.Header.Get("Traceparent"), x.ID())
 	}
 	x.Request = r.WithContext(ratelimit.WithClient(store.WithRequest(ctx, &x.store), x.ClientAddress()))
@@ -83,8 +84,8 @@ func (x *Exchange) serve(w http.ResponseWriter, r *http.Request) {
 	x.front.Serve(x)
 }
 
-// refuse fails a request that the front has not seen. If it was forwarded and this node has no
-// place for it, the sender tries another.
+// refuse fails a request before it reaches the front. If it was forwarded and this node is
+// overloaded, the sender tries another node.
 func (x *Exchange) refuse(err error) {
 	if e, ok := errors.AsType[*Error](err); ok && e.Class == Overloaded && x.arrival != nil {
 		x.arrival.failure = declined("the node is busy")
@@ -92,7 +93,7 @@ func (x *Exchange) refuse(err error) {
 	x.Fail(err)
 }
 
-// reads reports whether the request's method changes nothing.
+// reads reports whether the request's method is read-only.
 func (x *Exchange) reads() bool {
 	return x.Request.Method == http.MethodGet || x.Request.Method == http.MethodHead
 }
@@ -114,7 +115,7 @@ func (x *Exchange) resumeSession() error {
 	if !x.policy.Session {
 		return nil
 	}
-	// A browser joins headers of one name with commas. A token has none.
+	// A browser joins headers of the same name with commas. A token contains no comma.
 	for token := range strings.SplitSeq(strings.Join(x.Request.Header.Values(apitypes.HeaderSession), ","), ",") {
 		if token = strings.TrimSpace(token); token != "" && x.store.Resume(token) != nil {
 			return NewError(BadRequest, apitypes.HeaderSession, "invalid session token; send the one from the latest response, or none")
@@ -126,9 +127,9 @@ func (x *Exchange) resumeSession() error {
 // ID returns the id under which the request is logged on all nodes.
 func (x *Exchange) ID() string { return x.store.ID }
 
-// ActsFor names the account of a request that has no token of it, such as a sign-up or a
-// log-in. With Policy.Forward, the account's next request then sees this one's writes. Call
-// it before the reply's header is written.
+// ActsFor sets the account of a request that has no token for it, such as a sign-up or a login.
+// With Policy.Forward, the account's next request then sees this one's writes. Call it before the
+// reply's header is written.
 func (x *Exchange) ActsFor(account string) { x.account = account }
 
 // Status returns the status of the reply, or 0 if its header has not been written.
@@ -188,6 +189,6 @@ func (x *Exchange) finish() {
 	case x.arrival != nil:
 		x.arrival.reply.Pattern = x.Request.Pattern
 	case p != nil && begun:
-		panic(http.ErrAbortHandler) // a cut connection shows the client that the reply is incomplete
+		panic(http.ErrAbortHandler) // aborting the connection shows the client that the reply is incomplete
 	}
 }

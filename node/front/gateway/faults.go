@@ -6,6 +6,6 @@ type fault string
 
 const (
 	forwardTwice  fault = "forward-twice"  // a write whose reply was lost goes to the next owner
-	forgetSession fault = "forget-session" // a home node ignores what its account wrote
+	forgetSession fault = "forget-session" // a home node ignores its account's recent writes
 	trustNewHome  fault = "trust-new-home" // a node that has just become the home reads as usual
 )

@@ -22,9 +22,10 @@ import (
 
 const (
 	protoForward = "gateway/forward"
-	// maxForwardedBody bounds the body of a request that is forwarded, in bytes.
+	// maxForwardedBody is the maximum body size of a forwarded request, in bytes.
 	maxForwardedBody = 256 << 10
-	// codeDeclined is the error of a node that has not begun to serve a forwarded request.
+	// codeDeclined is the error code with which a node rejects a forwarded request before starting
+	// to serve it.
 	codeDeclined = "declined"
 )
 
@@ -34,13 +35,13 @@ type Homes interface {
 	Call(ctx context.Context, to p2p.NodeID, protocol string, request []byte, repeatable bool) ([]byte, error)
 }
 
-// Cluster is what Policy.Forward needs. All fields are required.
+// Cluster holds the dependencies of Policy.Forward. All fields are required.
 type Cluster struct {
 	Transport p2p.Transport
 	Homes     Homes
 	// AccountOf returns the account that a token was issued to, or "". It reads no rows.
 	AccountOf func(token string) string
-	// Draining reports whether the node is about to stop, and so takes no forwarded requests.
+	// Draining reports whether the node is about to stop, and so accepts no forwarded requests.
 	Draining func() bool
 }
 
@@ -92,9 +93,9 @@ func newForwarder(c Cluster) (*forwarder, error) {
 	return &forwarder{Cluster: c, self: c.Transport.Self(), decoder: decoder, counts: counts}, nil
 }
 
-// AcceptForwarded serves the requests that other nodes forward with h, which must lead to the
-// mounted fronts. The returned function ends that, and waits for the requests in progress.
-// It needs Config.Cluster.
+// AcceptForwarded serves the requests that other nodes forward with h, which must route to the
+// mounted fronts. The returned function stops accepting them, and waits for the requests in
+// progress. It needs Config.Cluster.
 func (g *Gateway) AcceptForwarded(h http.Handler) (stop func() error) {
 	f := g.forwarder
 	f.Transport.Handle(protoSession, f.answerSession)
@@ -126,15 +127,15 @@ func (f *forwarder) enter() bool {
 
 func declined(why string) error { return &p2p.RemoteError{Code: codeDeclined, Message: why} }
 
-// findAccount notes the account of the request's token, if the policy asks for forwarding.
+// findAccount records the account of the request's token, if the policy enables forwarding.
 func (x *Exchange) findAccount() {
 	if f := x.gateway.forwarder; f != nil && x.policy.Forward && !x.policy.IgnoreToken && x.HasCredentials() {
 		x.account = f.AccountOf(x.bearer())
 	}
 }
 
-// forward has the request served by the first owner that takes it, unless this node comes
-// before that. It reports whether the request has been answered.
+// forward sends the request to the first owner that accepts it, unless this node comes earlier in
+// the order. It reports whether the request has been answered.
 func (x *Exchange) forward() bool {
 	f, r := x.gateway.forwarder, x.Request
 	if x.account == "" || x.arrival != nil || !x.portable() {
@@ -173,7 +174,7 @@ func (x *Exchange) forward() bool {
 	return false
 }
 
-// portable reports whether a request and its reply fit into one message each.
+// forwardable reports whether a request and its reply fit into one message each.
 func (x *Exchange) portable() bool {
 	whole := !x.unread || x.Request.ContentLength == 0
 	return whole && len(x.body) <= maxForwardedBody && !x.policy.Local && !x.policy.Stream && x.policy.LongPoll == 0
@@ -198,7 +199,7 @@ func (x *Exchange) relay(reply *forwardedReply) {
 	_, _ = x.Write(reply.Body) // the client may have gone
 }
 
-// arrival is a forwarded request on the node that serves it, and the http.ResponseWriter that
+// inbound is a forwarded request on the node that serves it, and the http.ResponseWriter that
 // collects its reply.
 type arrival struct {
 	request forwardedRequest

@@ -27,15 +27,15 @@ import (
 	"grapevine/store/ring"
 )
 
-// cluster is five gateways on a simulated network. Their front writes to the partition that a
-// POST names in its query, and replies with what a read would have to reflect.
+// cluster is five gateways on a simulated network. Their front writes to the partition in a POST's
+// query, and replies with the writes that a read would have to reflect.
 type cluster struct {
 	t     *testing.T
 	net   *simnet.Network
 	ring  *ring.Ring
 	nodes map[p2p.NodeID]*member
-	// The token of the account is its id. Owners has the owners of its partition, as the first
-	// of the others tries them.
+	// The account's token is its id. Owners lists the owners of its partition, in the order in
+	// which others[0] tries them.
 	account        string
 	owners, others []p2p.NodeID
 
@@ -178,7 +178,7 @@ func TestTheHomeNodeServesAnAccountAndRemembersItsWritesForAWhile(t *testing.T) 
 		if n := c.messages(); n != 4 {
 			t.Errorf("a read and a write took %d messages", n)
 		}
-		for range 3 { // writing elsewhere does not keep the earlier writes
+		for range 3 { // writes to other partitions do not keep the earlier ones in the session
 			time.Sleep(sessionTime - time.Second)
 			c.ask(home, "POST /?5")
 		}
@@ -226,7 +226,7 @@ func TestWhatIsServedElsewhereSharesTheSessionWithTheHomeNode(t *testing.T) {
 		c.expect(c.others[1], "POST /upload?2", c.others[1], "[1 2]")
 		c.expect(c.owners[1], "GET /", c.owners[0], "[1 2]")
 
-		c.serve = func(x *Exchange) { _, _ = x.Write(make([]byte, p2p.MaxMessage+1)) } // a recorder takes everything
+		c.serve = func(x *Exchange) { _, _ = x.Write(make([]byte, p2p.MaxMessage+1)) } // a recorder never fails
 		if got := c.ask(c.others[0], "GET /"); len(got) != p2p.MaxMessage+1 {
 			t.Errorf("%d bytes of a reply that fits no message", len(got))
 		}
@@ -272,7 +272,7 @@ func TestANewHomeNodeReadsFromAllOwnersAtFirst(t *testing.T) {
 		c.expect(via, "POST /?1", home, "[1]")
 
 		c.crash(home)
-		c.expect(via, "POST /?2", next, "[2] from all") // before anybody has noticed
+		c.expect(via, "POST /?2", next, "[2] from all") // before the failure is detected
 		time.Sleep(2 * time.Second)
 		c.expect(via, "GET /", next, "[2] from all")
 		time.Sleep(routing.SettleTime)

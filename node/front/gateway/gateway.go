@@ -1,7 +1,6 @@
-// Package gateway does for every HTTP API of a node what does not depend on the API:
-// request ids, session tokens, authentication, admission, deadlines, trusted proxies,
-// forwarding to an account's home node, CORS, compression, logs, metrics and traces. It knows
-// no paths and no format of replies.
+// Package gateway implements what all HTTP APIs of a node have in common: request ids, session
+// tokens, authentication, admission, deadlines, trusted proxies, forwarding to an account's home
+// node, CORS, compression, logs, metrics and traces. It is independent of paths and reply formats.
 // An API is a Front, which says how each request is treated, serves it, and renders errors.
 package gateway
 
@@ -31,8 +30,8 @@ const (
 	MaxHeader          = 32 << 10        // bytes of a request's line and headers
 	IdleTimeout        = 2 * time.Minute // of a connection between requests
 
-	// maxLongPolls bounds the long polls at once. A node accepts no more than 512 requests
-	// from a peer, and each long poll may hold one.
+	// maxLongPolls is the maximum number of concurrent long polls. A node accepts no more than 512
+	// requests from a peer, and each long poll may hold one.
 	maxLongPolls = 400
 )
 
@@ -41,13 +40,13 @@ type Config struct {
 	Users Authenticator
 	// OperatorToken identifies the operator. If it is empty, nobody is the operator.
 	OperatorToken string
-	// MaxInFlight bounds the requests served at once and, separately, the requests whose
-	// bodies are still being read; 0 means DefaultMaxInFlight. The limit falls while
-	// requests take longer than a second.
+	// MaxInFlight limits the requests served at once and, separately, the requests whose bodies are
+	// still being read; 0 means DefaultMaxInFlight. The limit falls while requests take longer than
+	// a second.
 	MaxInFlight int
-	// Timeout bounds the duration of a request; 0 means DefaultTimeout.
+	// Timeout is the maximum duration of a request; 0 means DefaultTimeout.
 	Timeout time.Duration
-	// TrustedProxies are the networks of proxies whose forwarding headers are believed.
+	// TrustedProxies are the networks of proxies whose forwarding headers are trusted.
 	TrustedProxies []netip.Prefix
 	// Cluster may be nil; then every request is served where it arrives.
 	Cluster *Cluster
@@ -74,8 +73,8 @@ type Front interface {
 type Policy struct {
 	// Exempt requests bypass admission, as the operator's do.
 	Exempt bool
-	// Stream marks a reply that lasts until one side ends it. It bypasses admission, so the
-	// front must bound their number.
+	// Stream marks a reply that lasts until one side ends it. Streams bypass admission, so the
+	// front must limit their number.
 	Stream bool
 	// LongPoll is how long the request may wait for something to happen, on top of the
 	// timeout. Long polls have a concurrency limit of their own.
@@ -83,7 +82,7 @@ type Policy struct {
 	// Slow requests take long for reasons other than load, so they do not lower the
 	// concurrency limit.
 	Slow bool
-	// Session makes reads reflect the writes that the request's session token names.
+	// Session makes reads reflect the writes in the request's session token.
 	Session bool
 	// Forward makes an account read its own writes through any node without a session token.
 	// A request with a token goes to the account's home node, which remembers the session.
@@ -93,11 +92,12 @@ type Policy struct {
 	// IgnoreToken marks a route with Forward that never checks the token. It is served where it
 	// arrives, so that a token cannot choose the node whose rate limits apply.
 	IgnoreToken bool
-	// Local has a request with Forward served where it arrives. It is for replies that are
-	// large, or that depend on the connection.
+	// Local makes a request with Forward be served on the node where it arrives. It is for replies
+	// that are large, or that depend on the connection.
 	Local bool
-	// MaxBody, if positive, has a body of up to so many bytes read before admission, so that
-	// a slow sender does not hold a place. Exchange.Body returns it.
+	// MaxBody, if positive, makes the gateway read a body of up to this many bytes before
+	// admission, so that a slow sender does not count against the concurrency limit. Exchange.Body
+	// returns it.
 	MaxBody int64
 	// Compress allows gzip and zstd for JSON and HTML of 1 KiB or more. Only replies to GET
 	// are compressed: those to POST may contain secrets, which their length could reveal (BREACH).
@@ -170,9 +170,9 @@ func (g *Gateway) Mount(f Front) http.Handler {
 
 type connectionKey struct{}
 
-// Server returns an HTTP server for mounted fronts. It bounds the size and time of headers,
-// idle connections, and slow readers, which would otherwise hold their places among the
-// requests in flight.
+// Server returns an HTTP server for mounted fronts. It limits the size of headers, and has timeouts
+// for headers, idle connections and slow readers, which would otherwise keep counting as requests
+// in flight.
 func Server(h http.Handler, log *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           h,

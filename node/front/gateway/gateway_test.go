@@ -23,7 +23,7 @@ import (
 
 const operatorToken = "operators-token"
 
-// users knows the token "ada".
+// users accepts the token "ada".
 type users struct{}
 
 func (users) Authenticate(_ context.Context, token string) (social.Identity, error) {
@@ -153,7 +153,7 @@ func TestSlowBodiesDoNotKeepOutReaders(t *testing.T) {
 	body, slow := io.Pipe()
 	var writer sync.WaitGroup
 	writer.Go(func() { send(h, "POST", body) })
-	if _, err := slow.Write([]byte("{")); err != nil { // returns when it is being read
+	if _, err := slow.Write([]byte("{")); err != nil { // returns once the body is being read
 		t.Fatal(err)
 	}
 	if rec := send(h, "GET", nil); rec.Code != 200 {

@@ -17,8 +17,8 @@ import (
 const (
 	// slowRequest is the duration from which a request is logged at info.
 	slowRequest = time.Second
-	// slowLines bounds the slow requests that are logged, in lines per second: if all
-	// requests are slow, the log must not slow them further.
+	// slowLines is the maximum number of slow requests logged per second: if all requests are slow,
+	// logging must not slow them further.
 	slowLines = 20
 )
 
@@ -37,8 +37,8 @@ func newDurations() *prometheus.HistogramVec {
 func (x *Exchange) observe(took time.Duration) {
 	g, route, method := x.gateway, x.Route(), methodLabel(x.Request.Method)
 	level := slog.LevelDebug
-	if open := x.policy.LongPoll > 0 || x.policy.Stream && x.status < 300; !open { // or the client chose the duration
-		if x.arrival == nil { // or the node that forwarded it counts it
+	if open := x.policy.LongPoll > 0 || x.policy.Stream && x.status < 300; !open { // otherwise the client chose the duration
+		if x.arrival == nil { // otherwise the forwarding node counts it
 			g.durations.WithLabelValues(route, method, strconv.Itoa(x.status/100)+"xx").Observe(took.Seconds())
 		}
 		if took >= slowRequest && g.slowLog.Allow() {
@@ -64,11 +64,11 @@ func (x *Exchange) observe(took time.Duration) {
 		trace.Attribute{Key: "http.response.status_code", Value: x.status})
 }
 
-// logPath leaves the query out, which may contain a token or what a user searches for.
+// logPath omits the query, which may contain a token or a user's search terms.
 func (x *Exchange) logPath() string { return cmp.Or(x.policy.LogPath, x.Request.URL.Path) }
 
-// Route returns the path of the pattern that the request matched, or "none". Unlike paths,
-// there is a bounded number of them.
+// Route returns the path of the pattern that the request matched, or "none". Unlike paths, routes
+// are limited in number.
 func (x *Exchange) Route() string {
 	if _, pattern, ok := strings.Cut(x.Request.Pattern, " "); ok {
 		return pattern

@@ -10,11 +10,10 @@ import (
 )
 
 // clientOf returns the address of the client that sent a request. That is the peer of the
-// connection or, if the peer is a trusted proxy, the last address before the trusted
-// proxies in Forwarded (RFC 7239) or X-Forwarded-For. If both headers are present and
-// disagree, neither is believed: the client may have forged one, and a proxy that knows
-// only the other passed it on. The result is the zero Addr if the connection has no IP
-// address.
+// connection or, if the peer is a trusted proxy, the last address before the trusted proxies in
+// Forwarded (RFC 7239) or X-Forwarded-For. If both headers are present and disagree, both are
+// ignored: the client may have forged one, and a proxy that knows only the other passed it on. The
+// result is the zero Addr if the connection has no IP address.
 func clientOf(r *http.Request, trusted []netip.Prefix) netip.Addr {
 	direct := parseHop(r.RemoteAddr)
 	if !trusts(trusted, direct) {
@@ -55,7 +54,7 @@ func trusts(trusted []netip.Prefix, addr netip.Addr) bool {
 	return false
 }
 
-// maxHops bounds the addresses that are read, from the last.
+// maxHops is the maximum number of addresses that are read, counting from the last.
 const maxHops = 32
 
 // hops returns the addresses that proxies have added, the nearest proxy's last.
@@ -91,8 +90,8 @@ func parseHop(s string) netip.Addr {
 	return addr.Unmap().WithZone("")
 }
 
-// ClientAddress returns the key by which clients are told apart: the IPv4 address, or the
-// /64 network in IPv6, where one client has many addresses.
+// ClientAddress returns the key that identifies the client: the IPv4 address, or the /64 network in
+// IPv6, where one client has many addresses.
 func (x *Exchange) ClientAddress() string {
 	if x.arrival != nil {
 		return x.arrival.request.Client

@@ -14,23 +14,23 @@ import (
 
 const (
 	protoSession = "gateway/session"
-	// A write is remembered for between one and two times sessionTime. Every reachable owner has
-	// it long before that, and a write that was lost must not hold up its account for ever.
+	// A write is remembered for between one and two times sessionTime. Every reachable owner has it
+	// long before that, and a lost write must not block its account forever.
 	sessionTime = 30 * time.Second
-	// maxSessions bounds the accounts of one generation of sessions, which have up to 16 entries
-	// of some 20 bytes each.
+	// maxSessions is the maximum number of accounts in one generation of sessions. A session has up
+	// to 16 entries of about 20 bytes each.
 	maxSessions = 1 << 16
 )
 
-// sessions remembers the recent writes of accounts, as session tokens. It keeps two
-// generations, and drops the older when the younger is full or sessionTime old.
+// sessions remembers the recent writes of accounts, as session tokens. It keeps two generations,
+// and drops the previous one when the current one is full or sessionTime old.
 type sessions struct {
 	mu         sync.Mutex
 	young, old map[string]string
-	born       time.Time // of young
+	born       time.Time // of the current generation
 }
 
-// age starts a new generation if it is due. The caller holds the mutex.
+// rotate starts a new generation if one is due. The caller holds the mutex.
 func (s *sessions) age() {
 	switch age := time.Since(s.born); {
 	case age >= 2*sessionTime:
@@ -42,7 +42,7 @@ func (s *sessions) age() {
 	}
 }
 
-// add remembers the writes that a token names.
+// add records the writes in a token.
 func (s *sessions) add(account, token string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +79,8 @@ type sessionRequest struct {
 
 type sessionReply struct {
 	Tokens [2]string `cbor:"1,keyasint"`
-	// Whole means that the node has been the account's home for long enough to know its writes.
+	// Complete means that the node has been the account's home for long enough to know all its
+	// recent writes.
 	Whole bool `cbor:"2,keyasint,omitempty"`
 }
 
@@ -104,9 +105,9 @@ func (f *forwarder) callSession(ctx context.Context, home p2p.NodeID, request se
 	return f.Homes.Call(ctx, home, protoSession, message, true)
 }
 
-// recallSession makes the request's reads reflect the recent writes of its account. A node that
-// is not the account's home asks that for them. If they may not all be known, the request reads
-// from all owners that can be reached.
+// recallSession makes the request's reads reflect the recent writes of its account. A node that is
+// not the account's home fetches them from the home node. If some may be missing, the request reads
+// from all reachable owners.
 func (x *Exchange) recallSession() {
 	if x.account == "" || faulty(forgetSession) {
 		return
@@ -122,7 +123,7 @@ func (x *Exchange) recallSession() {
 		tokens = append(tokens, theirs.Tokens[:]...)
 	}
 	if slices.ContainsFunc(tokens, func(token string) bool { return token != "" }) {
-		resume(&x.store, append(tokens, x.store.Token())...) // a full session keeps the last: the client's own
+		resume(&x.store, append(tokens, x.store.Token())...) // a full session keeps the last token, which is the client's own
 	}
 	if (!whole || x.arrival != nil && x.arrival.request.Unsettled) && !x.policy.Stream && !faulty(trustNewHome) {
 		x.store.Consistency = store.Everyone
@@ -151,7 +152,8 @@ func (x *Exchange) shareSession() {
 	defer cancel()
 	var told sync.WaitGroup
 	for _, home := range homes {
-		// The write stands anyway. If the home is down, its successor reads from all owners.
+		// The write succeeds even if this fails. If the home is down, its successor reads from all
+		// owners.
 		told.Go(func() { _, _ = f.callSession(ctx, home, sessionRequest{x.account, written}) })
 	}
 	told.Wait()

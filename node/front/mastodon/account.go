@@ -40,7 +40,7 @@ type account struct {
 	Fields         []profileField `json:"fields"`
 }
 
-// none is a list of things that Grapevine does not have. It is encoded as [].
+// none stands for a list that Grapevine does not support. It is encoded as [].
 type none []struct{}
 
 type accountRole struct {
@@ -55,7 +55,7 @@ type profileField struct {
 	VerifiedAt *time.Time `json:"verified_at"`
 }
 
-// roles has Mastodon's names and ids for the roles of staff.
+// roles maps staff roles to Mastodon's names and ids.
 var roles = map[social.Role]accountRole{
 	social.RoleModerator: {ID: "1", Name: "Moderator"},
 	social.RoleAdmin:     {ID: "2", Name: "Admin"},
@@ -71,7 +71,7 @@ func (c *call) account(u social.User) (*account, error) {
 	return all[0], nil
 }
 
-// accounts renders users in their order. Their counts may be old; see countAge.
+// accounts renders users in order. Their counts may be stale; see countAge.
 func (c *call) accounts(users []social.User) ([]*account, error) {
 	counts, err := c.countsOf(users)
 	if err != nil {
@@ -84,13 +84,13 @@ func (c *call) accounts(users []social.User) ([]*account, error) {
 	return all, nil
 }
 
-// person is what an account is rendered from.
+// person is the data from which an account is rendered.
 type person struct {
 	user   social.User
 	counts accountCounts
 }
 
-// people reads the users of ids, which may repeat, and leaves out those that do not exist.
+// people loads users by id, omitting those that do not exist. Ids may repeat.
 func (c *call) people(ids []string) (map[string]person, error) {
 	if len(ids) == 0 {
 		return nil, nil
@@ -149,7 +149,7 @@ func (c *call) pictureURL(picture, fallback string) string {
 	return c.base + fallback
 }
 
-// unlessUnavailable drops the error of something that a reply can do without.
+// unlessUnavailable drops an unavailability error, for data that is optional in a reply.
 func unlessUnavailable(err error) error {
 	if errors.Is(err, store.ErrUnavailable) {
 		return nil

@@ -31,7 +31,8 @@ func (c *call) accountList(fetch func(social.PageRequest) (userPage, error)) ([]
 	return c.accounts(users)
 }
 
-// accountsOf lists the accounts related to the post or account of the path, as the viewer sees them.
+// accountsOf lists the accounts related to the post or account in the path, as the viewer sees
+// them.
 func accountsOf(list func(context.Context, social.Identity, string, social.PageRequest) (userPage, error)) handler {
 	return func(c *call) (any, error) {
 		return c.accountList(func(cut social.PageRequest) (userPage, error) { return list(c.ctx, c.who, c.id(), cut) })
@@ -75,8 +76,8 @@ func (c *call) profileOf(ref string) (*account, error) {
 	return c.account(u)
 }
 
-// localName returns the username in a handle such as @ada or ada@example.org. The domain stays,
-// and so names nobody, unless it is this server's.
+// localName returns the username in a handle such as @ada or ada@example.org. Another server's
+// domain is kept, so that the result matches no account.
 func (c *call) localName(handle string) string {
 	handle = strings.TrimPrefix(strings.TrimSpace(handle), "@")
 	name, domain, _ := strings.Cut(handle, "@")
@@ -98,7 +99,7 @@ func (f *Front) getAccounts(c *call) (any, error) {
 	return c.accounts(users)
 }
 
-// directory lists the accounts that may be found, newest first.
+// directory lists the discoverable accounts, newest first.
 func (f *Front) directory(c *call) (any, error) {
 	users, err := pageByOffset(c, accountPage, func(cut social.PageRequest) (userPage, error) {
 		page, _, err := f.Users.List(c.ctx, cut)

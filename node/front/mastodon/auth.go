@@ -11,7 +11,7 @@ type access uint8
 const (
 	anyone   access = iota // the token is ignored
 	visitor                // a token is optional, but an invalid one is rejected
-	anyToken               // needs the token of an account, or one that an app has for itself
+	anyToken               // needs an account's token or an app's own token
 	member                 // needs the token of an account
 )
 

@@ -13,9 +13,10 @@ import (
 	"grapevine/services/social"
 )
 
-// bind fills the struct that into points to from the parameters, by its param tags. Fields may be
-// strings, booleans, integers, times and structs, and pointers to and slices of these. A parameter
-// that is absent or null leaves its field as it is, as does an empty one unless it is a string or a slice.
+// bind fills the struct that into points to from the request parameters, using its param tags.
+// Fields may be strings, booleans, integers, times and structs, and pointers to and slices of
+// these. An absent or null parameter leaves its field unchanged, as does an empty one unless the
+// field is a string or a slice.
 func (c *call) bind(into any) error { return assign(reflect.ValueOf(into).Elem(), "", c.params) }
 
 // param returns a parameter as text, or "".
@@ -24,7 +25,7 @@ func (c *call) param(name string) string {
 	return text
 }
 
-// scalar returns a single value as text. Of a repeated parameter, the last value counts.
+// scalar returns a single value as text. If a parameter is repeated, the last value wins.
 func scalar(value any) (string, bool) {
 	switch v := value.(type) {
 	case nil, params:
@@ -85,8 +86,8 @@ func assignObject(to reflect.Value, name string, value any) error {
 	return nil
 }
 
-// assignList takes a list, an object whose keys are indexes, or a single value. Empty strings are
-// left out: forms send one for an empty list.
+// assignList accepts a list, an object whose keys are indexes, or a single value. Empty strings are
+// omitted: forms send one for an empty list.
 func assignList(to reflect.Value, name string, value any) error {
 	var items []any
 	switch v := value.(type) {
@@ -146,7 +147,7 @@ func parseTime(text string) (at time.Time, err error) {
 	return at, err
 }
 
-// ids returns the ids of id[] or id, each once and without those that are malformed.
+// ids returns the values of id[] or id, without duplicates and malformed ids.
 func (c *call) ids() ([]string, error) {
 	var in struct {
 		IDs []string `param:"id"`

@@ -19,7 +19,8 @@ import (
 	"testing"
 )
 
-// balanced is a cluster behind a round-robin proxy, which checks every reply against the schema.
+// balancedCluster is a cluster behind a round-robin proxy, which checks every reply against the
+// schema.
 type balanced struct {
 	*cluster
 	address string
@@ -76,7 +77,7 @@ func (b *balanced) next() *url.URL {
 	return must(url.Parse(to))
 }
 
-// kill stops a node without warning to the others.
+// kill stops a node without notifying the others.
 func (b *balanced) kill() {
 	b.killed.Store(true)
 	b.net.Crash(b.nodes[victim].ID())
@@ -104,7 +105,7 @@ func (u tootUser) run(args ...string) string {
 	return string(out)
 }
 
-// shows runs a command whose output must contain a text at once.
+// shows runs a command once, and checks that its output contains a text.
 func (u tootUser) shows(want string, args ...string) {
 	u.t.Helper()
 	if out := u.run(args...); !strings.Contains(out, want) {
@@ -112,7 +113,7 @@ func (u tootUser) shows(want string, args ...string) {
 	}
 }
 
-// awaits is shows for a consequence of what another account did.
+// awaits is like shows, but waits for the effect of another account's action.
 func (u tootUser) awaits(want string, args ...string) {
 	u.t.Helper()
 	eventually(u.t, "toot "+args[0]+" shows "+want, func() bool { return strings.Contains(u.run(args...), want) })

@@ -39,7 +39,7 @@ type cluster struct {
 	names   atomic.Int64 // makes usernames unique
 }
 
-// shared is started by the first test that needs it. Tests must leave its settings and nodes alone.
+// shared is started by the first test that needs it. Tests must not change its settings or nodes.
 var shared struct {
 	sync.Mutex
 	*cluster
@@ -96,7 +96,7 @@ func startCluster(t testing.TB, size int, configure func(*config.Config, *node.D
 func (c *cluster) close() {
 	for i, n := range c.nodes {
 		c.servers[i].CloseClientConnections()
-		_ = n.Close() // nothing is kept
+		_ = n.Close() // nothing is persisted
 		c.servers[i].Close()
 	}
 	c.net.Close()
@@ -105,7 +105,7 @@ func (c *cluster) close() {
 // url returns the address of the next node, as a round-robin proxy would pick it.
 func (c *cluster) url() string { return c.servers[int(c.turn.Add(1))%len(c.servers)].URL }
 
-// eventually waits for a consequence that is not immediate.
+// eventually waits for an asynchronous effect.
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
@@ -165,7 +165,7 @@ func (a *app) do(method, path string, body any) reply {
 }
 
 // try sends a request, and checks the reply against the schema. The body is nil, url.Values for a
-// form, []byte to send as it is, or anything else for JSON. Headers are pairs of name and value.
+// form, []byte to send unchanged, or anything else for JSON. Headers are name, value pairs.
 func (a *app) try(method, path string, body any, headers ...string) reply {
 	a.t.Helper()
 	var content []byte
@@ -242,7 +242,7 @@ func pick(v any, path []string) string {
 	return strings.Join(parts, " ")
 }
 
-// has compares parts of the body with what they should be, in pairs of path and value.
+// has compares parts of the body with their expected values, given as path, value pairs.
 func (r reply) has(pairs ...any) reply {
 	r.t.Helper()
 	for pair := range slices.Chunk(pairs, 2) {
@@ -253,7 +253,7 @@ func (r reply) has(pairs ...any) reply {
 	return r
 }
 
-// await repeats a GET until the part of its reply at a path is as wanted.
+// await repeats a GET until the part of its reply at a path has the expected value.
 func (a *app) await(address, path string, want any) (r reply) {
 	a.t.Helper()
 	eventually(a.t, fmt.Sprintf("%s of %s is %v", path, address, want), func() bool {

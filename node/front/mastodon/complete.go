@@ -9,16 +9,18 @@ import (
 )
 
 const (
-	// firstPause precedes the second attempt at a page. Each further pause is twice as long.
+	// firstPause is the delay before the first retry of a page. Each further delay is twice as
+	// long.
 	firstPause = 100 * time.Millisecond
-	// retryWithin is the time in which further attempts may begin.
+	// retryWithin is the period within which a retry may begin.
 	retryWithin = 2 * time.Second
 )
 
 var errIncomplete = social.Errorf(social.Unavailable, "some of the data for this list cannot be reached right now; try again later")
 
-// fetchComplete returns a page for which everything could be read. Services leave out what is in
-// unreachable partitions. This API cannot say so, and an app would page past the gap for good.
+// fetchComplete returns a page only if all of its data could be read. Services omit items in
+// unreachable partitions. This API cannot report that, and an app would page past the gap and never
+// see those items.
 func fetchComplete[T any](c *call, cut social.PageRequest, fetch func(social.PageRequest) (social.Page[T], error)) (social.Page[T], error) {
 	request, deadline := store.RequestOf(c.ctx), time.Now().Add(retryWithin)
 	for pause := firstPause; ; pause *= 2 {

@@ -28,8 +28,8 @@ var consentHTML string
 
 var consentTemplate = sync.OnceValue(func() *template.Template { return template.Must(template.New("").Parse(consentHTML)) })
 
-// consentPage is what consent.html shows: the form if App is set, a code if Code is, and otherwise
-// only the message.
+// consentPage is the template data of consent.html, which shows the form if App is set, a code if
+// Code is, and otherwise only the message.
 type consentPage struct {
 	Community, Host string
 	Nonce           string // of the style sheet
@@ -49,8 +49,8 @@ type consentPage struct {
 // permission is a scope with its meaning.
 type permission struct{ Scope, Meaning string }
 
-// askConsent shows the form on which somebody logs in and authorizes an app. There are no cookies:
-// every consent needs the password, so another site cannot give it in somebody's name.
+// showConsentForm shows the form on which a user logs in and authorizes an app. There are no
+// cookies: every consent needs the password, so another site cannot forge it.
 func (f *Front) askConsent(c *call) (any, error) {
 	a, err := f.authorization(c)
 	if err != nil {
@@ -59,7 +59,7 @@ func (f *Front) askConsent(c *call) (any, error) {
 	return nil, c.show(http.StatusOK, c.consentForm(a))
 }
 
-// takeConsent takes the form.
+// submitConsentForm handles the submitted form.
 func (f *Front) takeConsent(c *call) (any, error) {
 	a, err := f.authorization(c)
 	if err == nil && c.Request.Header.Get("Origin") != c.base && new(http.CrossOriginProtection).Check(c.Request) != nil {
@@ -87,8 +87,8 @@ func (f *Front) takeConsent(c *call) (any, error) {
 	return nil, c.showProblem(page, err)
 }
 
-// authorization checks the app's request. If that is wrong, the browser is not sent back: anybody can
-// register a redirect URI, so this server would redirect to any site without a click.
+// authorization validates the app's request. If it is invalid, the browser is not redirected:
+// anybody can register a redirect URI, so this server would become an open redirector.
 func (f *Front) authorization(c *call) (oauth.Authorization, error) {
 	if !slices.Contains(responseModes, cmp.Or(c.param("response_mode"), "query")) {
 		return oauth.Authorization{}, &oauth.Error{Code: oauth.InvalidRequest, Description: "response_mode must be query or fragment"}
@@ -119,7 +119,7 @@ func (c *call) consentForm(a oauth.Authorization) consentPage {
 	return page
 }
 
-// meaning says what a scope allows.
+// describeScope describes what a scope allows.
 func meaning(scope string) string {
 	if whole, ok := map[string]string{
 		"read":           "Read everything in your account, including direct messages",
@@ -142,7 +142,7 @@ func meaning(scope string) string {
 	return strings.NewReplacer("admin:read:", "As a moderator, read ", "admin:write:", "As a moderator, manage ", "read:", "See your ", "write:", "Change your ", "_", " ").Replace(scope)
 }
 
-// answerApp sends the browser back to the app with a result, or shows a page if the app has no URI.
+// answerApp redirects the browser to the app with a result, or shows a page if the app has no URI.
 func (c *call) answerApp(a oauth.Authorization, result url.Values, outOfBand consentPage) error {
 	if a.RedirectURI == oauth.OutOfBand {
 		return c.show(http.StatusOK, outOfBand)
@@ -178,7 +178,7 @@ func (c *call) showProblem(page consentPage, err error) error {
 // show sends a page that runs no scripts and cannot be framed.
 func (c *call) show(status int, page consentPage) error {
 	_, page.Host, _ = strings.Cut(c.base, "://")
-	community, _ := c.f.Moderation.Community(c.ctx) // the page works without
+	community, _ := c.f.Moderation.Community(c.ctx) // optional for the page
 	page.Nonce, page.Community = rand.Text(), cmp.Or(community.Name, social.DefaultCommunityName)
 	var body bytes.Buffer
 	if err := consentTemplate().Execute(&body, page); err != nil {
@@ -186,7 +186,7 @@ func (c *call) show(status int, page consentPage) error {
 	}
 	h := c.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
-	// Without form-action, which browsers also apply to the redirect to the app.
+	// Omit form-action, which browsers also apply to the redirect to the app.
 	h.Set("Content-Security-Policy", "default-src 'none'; img-src data:; style-src 'nonce-"+page.Nonce+"'; base-uri 'none'; frame-ancestors 'none'")
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Referrer-Policy", "same-origin")

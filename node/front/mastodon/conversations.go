@@ -15,7 +15,7 @@ type conversation struct {
 	LastStatus *status    `json:"last_status"`
 }
 
-// talk is a conversation as the service returns it.
+// socialConversation is a conversation as the service returns it.
 type talk = social.Conversation[*social.Post]
 
 func (f *Front) conversationRoutes() {
@@ -43,7 +43,8 @@ func (f *Front) conversationRoutes() {
 	})
 }
 
-// fetchConversations adds the cursor for newer items to the service's list, which only pages downwards.
+// fetchConversations adds support for the newer-items cursor to the service's list, which only
+// pages towards older items.
 func (c *call) fetchConversations(cut social.PageRequest) (social.Page[talk], error) {
 	above, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	if !newer {
@@ -76,7 +77,7 @@ func (c *call) conversation(id string) (*conversation, error) {
 func (c *call) conversations(talks []talk) ([]*conversation, error) {
 	var ids []string
 	for _, t := range talks {
-		ids = appendPeople(ids, t.LastPost) // these are all its people
+		ids = appendPeople(ids, t.LastPost) // this covers all participants
 	}
 	people, err := c.people(ids)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 )
 
 // Every status contains its author's counts, which apps show only on a profile. Counting for each
-// page would cost more than the page, so lists use counts that are up to countAge old, and a second
-// more for each post that had to be examined, up to maxCountAge.
+// page would cost more than the page itself, so lists use cached counts. These are up to countAge
+// old, plus a second for each post that had to be examined, up to maxCountAge.
 const (
 	countAge        = time.Minute
 	maxCountAge     = 10 * time.Minute
@@ -31,7 +31,7 @@ func newCountCache() (*cache.Cache[accountCounts], error) {
 	return cache.New(countCacheBytes, func(string, accountCounts) uint32 { return countEntryBytes })
 }
 
-// countsOf returns the counts of users, in their order. Those that cannot be read now are old, or zero.
+// countsOf returns the counts of users, in order. Counts that cannot be read now are stale or zero.
 func (c *call) countsOf(users []social.User) ([]accountCounts, error) {
 	all, now := make([]accountCounts, len(users)), c.f.Now()
 	var group errgroup.Group

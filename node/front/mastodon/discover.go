@@ -24,7 +24,7 @@ func (f *Front) trendingTags(c *call) (any, error) {
 	return c.tags(names)
 }
 
-// suggested returns accounts that those whom the viewer follows follow.
+// suggested returns accounts that are followed by the accounts that the viewer follows.
 func (c *call) suggested() ([]*account, error) {
 	found, err := pageByOffset(c, accountPage, func(cut social.PageRequest) (social.Page[social.Suggestion], error) {
 		return c.f.Graph.Suggestions(c.ctx, c.who, c.who.User, cut)

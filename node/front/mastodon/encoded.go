@@ -13,25 +13,25 @@ import (
 // rawJSON is a reply that is already encoded.
 type rawJSON []byte
 
-// encodedStatus is the JSON of a status, with everything that it was made from. Most viewers see a
-// post alike, and comparing costs much less than rendering. An entry is used only for equal
-// input, so nothing needs invalidation and no viewer gets what was meant for another.
+// encodedStatus is the JSON of a status, with all the input that it was rendered from. Most viewers
+// see the same post, and comparing costs much less than rendering. An entry is used only for equal
+// input, so nothing needs invalidation and no viewer gets another viewer's version.
 type encodedStatus struct {
-	post   atomic.Pointer[social.Post] // the latest that was equal, since services often return it again
-	people []person                    // as appendPeople names them
+	post   atomic.Pointer[social.Post] // the latest equal post, since services often return the same pointer
+	people []person                    // in the order of appendPeople
 	json   []byte
 }
 
 const (
 	statusCacheBytes = 32 << 20
-	statusEntryBytes = 1024 // of an entry and its post, without texts
+	statusEntryBytes = 1024 // of an entry and its post, excluding strings
 )
 
 func newStatusCache() (*cache.Cache[*encodedStatus], error) {
 	return cache.New(statusCacheBytes, func(_ string, e *encodedStatus) uint32 { return uint32(len(e.json)*3/2 + statusEntryBytes) })
 }
 
-// encodeStatuses is statuses for a page that is the whole reply.
+// encodeStatuses is like statuses, but returns JSON, for a page that is the whole reply.
 func (c *call) encodeStatuses(posts []*social.Post) (rawJSON, error) {
 	people, err := c.peopleIn(posts)
 	if err != nil {
@@ -57,11 +57,12 @@ func (c *call) encodeStatuses(posts []*social.Post) (rawJSON, error) {
 	return append(page, ']'), nil
 }
 
-// encodeStatus returns the JSON of a post, which must not be modified, or nil if it is left out.
+// encodeStatus returns the JSON of a post, which must not be modified, or nil if the post is
+// omitted.
 func (c *call) encodeStatus(p *social.Post, people map[string]person) ([]byte, error) {
 	ids := appendPeople(make([]string, 0, 4), p)
 	key := p.ID + c.base
-	if slices.Contains(ids, c.who.User) { // one's own account and posts show more
+	if slices.Contains(ids, c.who.User) { // the viewer's own account and posts show more
 		key += " " + c.who.User
 	}
 	same := func(id string, cached person) bool {

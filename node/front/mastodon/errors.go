@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-// paramNames has Mastodon's names for the fields that errors of services name.
+// paramNames maps the field names in service errors to Mastodon's parameter names.
 var paramNames = map[string]string{
 	"media": "media_ids", "reply_to": "in_reply_to_id", "quote": "quoted_status_id", "content_warning": "spoiler_text",
 	"publish_at": "scheduled_at", "poll.ends_at": "poll[expires_in]", "poll.options": "poll[options]", "bio": "note",
@@ -27,9 +27,9 @@ func (f *Front) WriteError(x *gateway.Exchange, e *gateway.Error) {
 		text = cmp.Or(paramNames[field], e.Field) + ": " + text
 	}
 	switch h := x.Header(); status {
-	case http.StatusConflict: // apps know only 422 for what cannot be done
+	case http.StatusConflict: // apps expect 422 for any request that cannot be carried out
 		status = http.StatusUnprocessableEntity
-	case http.StatusTooManyRequests: // they wait for X-RateLimit-Reset, whichever limit it was
+	case http.StatusTooManyRequests: // apps wait for X-RateLimit-Reset, whichever limit was hit
 		seconds, _ := strconv.Atoi(h.Get("Retry-After"))
 		limit, _ := strconv.Atoi(h.Get("X-RateLimit-Limit"))
 		setQuota(h, max(limit, 1), 0, time.Duration(seconds)*time.Second)
@@ -38,7 +38,7 @@ func (f *Front) WriteError(x *gateway.Exchange, e *gateway.Error) {
 	writeJSON(x, status, body)
 }
 
-// unsupported returns the error for a use of something that Grapevine lacks.
+// unsupported returns the error for a feature that Grapevine lacks.
 func unsupported(what string) error {
 	return social.Errorf(social.Invalid, "this server does not support %s", what)
 }

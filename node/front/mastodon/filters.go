@@ -87,7 +87,8 @@ func (f *Front) filterRoutes() {
 	f.handle("DELETE /api/v2/filters/{id}", member, writeFilters, func(c *call) (any, error) {
 		return nil, f.Filters.Delete(c.ctx, c.who, c.id())
 	})
-	// One pattern for both, since the mux would take {id}/keywords to conflict with keywords/{id}.
+	// One pattern for both, since the mux would report a conflict between {id}/keywords and
+	// keywords/{id}.
 	f.handle("GET /api/v2/filters/{id}/{part}", member, readFilters, func(c *call) (any, error) {
 		found, err := f.Filters.Get(c.ctx, c.who, c.id())
 		switch c.Request.PathValue("part") {
@@ -120,8 +121,8 @@ func (in keywordParams) apply(k *social.FilterKeyword) {
 	}
 }
 
-// rulePatch returns the change of contexts and expiry that a request asks for. An empty or null
-// expires_in means never.
+// rulePatch returns the requested change of contexts and expiry. An empty or null expires_in means
+// never.
 func (c *call) rulePatch() (social.ContentFilterPatch, error) {
 	var in struct {
 		Contexts  *[]social.FilterContext `param:"context"`
@@ -135,7 +136,7 @@ func (c *call) rulePatch() (social.ContentFilterPatch, error) {
 	return patch, err
 }
 
-// editFilter changes a filter as the request says.
+// editFilter applies the request's changes to a filter.
 func (c *call) editFilter(f *social.ContentFilter) error {
 	var in struct {
 		Title    *string              `param:"title"`
@@ -187,7 +188,7 @@ type filterPart struct {
 
 var keywordPart, statusPart = filterPart{"keyword", keywordAt}, filterPart{"status", postAt}
 
-// findPart returns the filter with the entry that the path names, and the entry's index.
+// findPart returns the filter that contains the entry in the path, and the entry's index.
 func (c *call) findPart(part filterPart) (social.ContentFilter, int, error) {
 	f, err := c.f.Filters.Find(c.ctx, c.who, func(f social.ContentFilter) bool { return part.at(f, c.id()) >= 0 })
 	if social.KindOf(err) == social.NotFound {
@@ -196,7 +197,7 @@ func (c *call) findPart(part filterPart) (social.ContentFilter, int, error) {
 	return f, part.at(f, c.id()), err
 }
 
-// editPart is findPart, after edit has changed the filter.
+// editPart is like findPart, but returns the filter after edit has changed it.
 func (c *call) editPart(part filterPart, edit func(f *social.ContentFilter, at int) error) (social.ContentFilter, int, error) {
 	f, at, err := c.findPart(part)
 	if err != nil {

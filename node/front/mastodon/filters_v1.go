@@ -58,14 +58,14 @@ func (f *Front) oldFilterRoutes() {
 	}
 	f.handle("DELETE /api/v1/filters/{id}", member, writeFilters, func(c *call) (any, error) {
 		left, _, err := c.editPart(keywordPart, removeKeyword)
-		if err == nil && len(left.Keywords)+len(left.Posts) == 0 { // this API could no longer reach it
+		if err == nil && len(left.Keywords)+len(left.Posts) == 0 { // an empty filter would be unreachable through this API
 			err = f.Filters.Delete(c.ctx, c.who, left.ID)
 		}
 		return nil, err
 	})
 }
 
-// editOldFilter changes a keyword and its filter as the request says.
+// editOldFilter applies the request's changes to a keyword and its filter.
 func (c *call) editOldFilter(f *social.ContentFilter, at int) error {
 	var in struct {
 		Phrase       *string `param:"phrase"`

@@ -13,7 +13,7 @@ import (
 	"grapevine/services/social"
 )
 
-// Apps choose their features by these: the release of Mastodon whose API is served, and its number.
+// The Mastodon release whose API is served, and its API version. Apps use them to choose features.
 const (
 	mastodonVersion = "4.5.0"
 	apiVersion      = 7
@@ -37,7 +37,7 @@ func (f *Front) instanceRoutes() {
 	f.nodeInfoRoutes()
 }
 
-// community is what admins have set.
+// community holds the settings that admins have made.
 type community struct {
 	social.Community
 	signUp social.SignUpMode
@@ -69,8 +69,8 @@ func (a community) summary() string {
 	return first
 }
 
-// email returns the contact if that is an e-mail address. The member is required, so otherwise it
-// is an address that says not to write.
+// email returns the contact if it is an email address. The member is required, so otherwise it
+// returns a noreply address.
 func (a community) email(site *url.URL) string {
 	if address, err := mail.ParseAddress(a.Contact); err == nil {
 		return address.Address
@@ -95,7 +95,7 @@ func (a community) rules() []rule {
 // object is a part of a reply that has no type of its own.
 type object = map[string]any
 
-// site returns the base URL in parts.
+// site returns the parsed base URL.
 func (c *call) site() *url.URL {
 	site, err := url.Parse(c.base)
 	if err != nil {
@@ -130,8 +130,8 @@ func (c *call) thumbnail(about community) object {
 	return object{"url": c.base + picture.URL, "blurhash": nullable(picture.BlurHash)}
 }
 
-// limits returns the part of the configuration that both versions of the instance have. Where
-// Grapevine has no limit, it is the greatest number that all apps can read.
+// limits returns the part of the configuration that both versions of the instance entity share.
+// Where Grapevine has no limit, it reports the largest number that all apps can parse.
 func (f *Front) limits() object {
 	const unlimited = math.MaxInt32
 	pictureBytes, pixels := f.Media.MaxPicture()
@@ -141,7 +141,8 @@ func (f *Front) limits() object {
 			"max_note_length": social.MaxBio, "max_profile_fields": social.MaxProfileFields,
 			"profile_field_name_limit": social.MaxFieldName, "profile_field_value_limit": social.MaxFieldValue,
 		},
-		// Links count in full, which this member cannot say. It has Mastodon's value.
+		// Links count at their full length, which this member cannot express, so it has Mastodon's
+		// value.
 		"statuses": object{"max_characters": social.MaxText, "max_media_attachments": social.MaxPictures, "characters_reserved_per_url": 23},
 		"media_attachments": object{
 			"supported_mime_types": f.Media.Types(), "description_limit": social.MaxDescription,
@@ -189,7 +190,7 @@ func (c *call) extendedDescription(about community) (any, error) {
 	return object{"updated_at": cmp.Or(about.UpdatedAt, time.Unix(0, 0).UTC()), "content": c.paragraphs(about.Description, text.Entities(about.Description))}, nil
 }
 
-// activity reports active accounts as logins, which are not counted.
+// activity reports active accounts in place of logins, which are not counted.
 func (f *Front) activity(c *call) (any, error) {
 	var weeks []object
 	for _, w := range f.Census.Totals(c.ctx).Weeks {

@@ -28,7 +28,8 @@ func (f *Front) listRoutes() {
 	f.handle("DELETE /api/v1/lists/{id}/accounts", member, "write:lists", changeMembers(f.Lists.Remove))
 }
 
-// list is Mastodon's List. A list shows all replies of its members, which "followed" comes closest to.
+// list is Mastodon's List. A list shows all replies of its members; "followed" is the closest
+// replies policy.
 type list struct {
 	ID            string `json:"id"`
 	Title         string `json:"title"`
@@ -82,7 +83,7 @@ func (f *Front) updateList(c *call) (any, error) {
 
 func (f *Front) listMembers(c *call) (any, error) {
 	fetch := func(cut social.PageRequest) (userPage, error) { return f.Lists.Members(c.ctx, c.who, c.id(), cut) }
-	if c.param("limit") != "0" { // which asks for all
+	if c.param("limit") != "0" { // 0 means all
 		return c.accountList(fetch)
 	}
 	users, err := collect(social.MaxListMembers, fetch)

@@ -11,8 +11,8 @@ func (f *Front) markerRoutes() {
 	f.handle("POST /api/v1/markers", member, "write:statuses", (*call).setMarkers)
 }
 
-// markers returns the markers of the timelines that the request names. A social.Marker has the
-// members of Mastodon's Marker.
+// markers returns the markers of the requested timelines. A social.Marker has the members of
+// Mastodon's Marker.
 func (c *call) markers() (any, error) {
 	var in struct {
 		Timelines []string `param:"timeline"`

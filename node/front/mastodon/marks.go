@@ -25,7 +25,7 @@ func (f *Front) markRoutes() {
 	f.handle("GET /api/v1/bookmarks", member, "read:bookmarks", f.saved(social.MarkBookmark))
 }
 
-// postChange does something with a post, such as liking it.
+// postChange is an action on a post, such as liking it.
 type postChange func(ctx context.Context, who social.Identity, id string) error
 
 func mark(change postChange) handler {
@@ -38,11 +38,12 @@ func mark(change postChange) handler {
 	}
 }
 
-// mark applies a change to the post of the path, or the original of a repost, and returns that post.
-// Counts follow by fan-out, but apps show the reply, so its counts are the earlier ones plus the change.
+// mark applies a change to the post in the path, or to the original of a repost, and returns that
+// post. Counts are updated later by fan-out, but apps show the reply, so its counts are the earlier
+// ones plus the change.
 func (c *call) mark(change postChange) (*social.Post, error) {
 	before, unseen := c.subject()
-	if err := change(c.ctx, c.who, c.id()); err != nil || unseen != nil { // a mark can be removed from a post that is hidden by now
+	if err := change(c.ctx, c.who, c.id()); err != nil || unseen != nil { // a mark can be removed from a post that has become hidden
 		return nil, cmp.Or(err, unseen)
 	}
 	shown, err := c.f.Posts.View(c.ctx, c.who, before.ID)

@@ -37,17 +37,17 @@ import (
 	"grapevine/services/users"
 )
 
-// Config holds what the front translates to. Only PublicURL and PostLimit are optional.
+// Config holds the services that the front calls. Only PublicURL and PostLimit are optional.
 type Config struct {
 	Gateway *gateway.Gateway
-	// PublicURL begins all absolute URLs. If it is empty, the address of the request does.
+	// PublicURL is the prefix of all absolute URLs. If it is empty, the request's address is used.
 	PublicURL string
-	// PostLimit is the limit that Publishing applies. Replies say what is left of it.
+	// PostLimit is the limit that Publishing applies. Replies report the remaining quota.
 	PostLimit *ratelimit.Limiter
 	Now       func() time.Time
-	// Version is that of the program.
+	// Version is the program's version.
 	Version string
-	// Announce has an account's streams, on all nodes, read its filters, hashtags and lists again.
+	// Announce makes an account's streams, on all nodes, reload its filters, hashtags and lists.
 	Announce func(ctx context.Context, user string)
 
 	Users         *users.Service
@@ -143,7 +143,7 @@ func (f *Front) routes() {
 	f.webFingerRoutes()
 }
 
-// prefixes begin the paths of this front.
+// prefixes are the path prefixes of this front.
 var prefixes = []string{"/api/", "/oauth/", "/nodeinfo/", "/.well-known/", "/avatars/", "/headers/"}
 
 // Before returns a handler that serves the paths of this front, and passes all others to next.

@@ -41,7 +41,7 @@ type dimensions struct {
 	Duration float64 `json:"duration,omitzero"`
 }
 
-// previewSide bounds the width and height of a preview; see social.Media.
+// previewSide is the maximum width and height of a preview; see social.Media.
 const previewSide = 800
 
 func dimensionsOf(width, height int) dimensions {
@@ -59,7 +59,7 @@ func (c *call) attachments(media []social.Media) []attachment {
 	return all
 }
 
-// attachment renders media. Its URLs need no token: only those who may see a post learn them.
+// attachment renders media. Its URLs need no token: only viewers who may see the post learn them.
 func (c *call) attachment(m social.Media) attachment {
 	kind, _, _ := strings.Cut(m.Type, "/")
 	a := attachment{ID: m.ID, Type: kind, URL: c.base + m.URL, Description: nullable(m.Description), BlurHash: nullable(m.BlurHash)}
@@ -69,7 +69,7 @@ func (c *call) attachment(m social.Media) attachment {
 	case m.PreviewURL != "":
 		longer := max(m.Width, m.Height, previewSide)
 		a.PreviewURL, a.Meta.Small = new(c.base+m.PreviewURL), dimensionsOf(m.Width*previewSide/longer, m.Height*previewSide/longer)
-	case kind == "video": // apps expect a picture for every video
+	case kind == "video": // apps expect an image for every video
 		a.PreviewURL = new(c.base + defaultHeader)
 	}
 	return a
@@ -98,7 +98,7 @@ func (f *Front) getMedia(c *call) (any, error) {
 }
 
 func (f *Front) describeMedia(c *call) (any, error) {
-	if c.params["description"] == nil { // such as for a focal point, which is not kept
+	if c.params["description"] == nil { // for example, the request sets only a focal point, which is not stored
 		return f.getMedia(c)
 	}
 	m, err := f.Media.Describe(c.ctx, c.who, c.id(), c.param("description"))

@@ -20,8 +20,8 @@ type groupedNotifications struct {
 	Groups   []notificationGroup `json:"notification_groups"`
 }
 
-// notificationGroup is Mastodon's NotificationGroup. A group is never split over pages: it stands at
-// the place of its newest notification, which is both of its page bounds.
+// notificationGroup is Mastodon's NotificationGroup. A group is never split across pages: it has
+// the position of its newest notification, which is both of its page bounds.
 type notificationGroup struct {
 	Key        string    `json:"group_key"`
 	Count      int       `json:"notifications_count"`
@@ -34,7 +34,8 @@ type notificationGroup struct {
 	StatusID   string    `json:"status_id,omitzero"`
 }
 
-// ungrouped begins the group key of a notification that stands alone. Its id follows.
+// ungrouped is the prefix of the group key of an ungrouped notification. The notification's id
+// follows.
 const ungrouped = "ungrouped-"
 
 // groupKey returns a key that needs no escaping in a path.
@@ -45,8 +46,8 @@ func groupKey(e inboxItem) string {
 	return strings.Replace(e.GroupKey, ":", "-", 1)
 }
 
-// group returns the service's key for the group that the path names or, if that is a single
-// notification, its id.
+// group returns the service's key for the group in the path or, if that is a single notification,
+// its id.
 func (c *call) group() (key, id string) {
 	if id, alone := strings.CutPrefix(c.id(), ungrouped); alone {
 		return "", id
@@ -102,7 +103,8 @@ func (f *Front) notificationGroupRoutes() {
 	})
 }
 
-// findGroup returns the notifications of the group that the path names, combined if their kind is in grouped.
+// findGroup returns the notifications of the group in the path, combined if their kind is in
+// grouped.
 func (c *call) findGroup(grouped []social.NotificationKind) ([]inboxItem, error) {
 	key, id := c.group()
 	if key != "" {
@@ -166,7 +168,7 @@ func (c *call) notificationID(s string, last bool) string {
 		return s
 	}
 	var u ulid.ULID
-	_ = u.SetTime(number >> numberBits) // it has at most 48 bits
+	_ = u.SetTime(number >> numberBits) // the time has at most 48 bits
 	slot, _ := social.SlotOf(c.who.User)
 	rest := number << (64 - numberBits)
 	if last {

@@ -7,8 +7,8 @@ import (
 	"grapevine/services/social"
 )
 
-// Of Mastodon's notification policy, for_not_following is a view on the preferences. The other members are
-// fixed. Nothing is held back for review, so there are never any requests.
+// In Mastodon's notification policy, for_not_following is derived from the preferences. The other
+// members are fixed. Nothing is held for review, so there are never any notification requests.
 const (
 	policyAccept = "accept"
 	policyDrop   = "drop"
@@ -18,7 +18,7 @@ var fixedPolicy = map[string]string{
 	"for_not_followers": policyAccept, "for_new_accounts": policyAccept, "for_private_mentions": policyAccept, "for_limited_accounts": policyDrop,
 }
 
-// policyKinds are the kinds of notification that the policy is about.
+// policyKinds are the kinds of notification that the policy applies to.
 var policyKinds = social.NotificationKindsWhere(func(k social.NotificationKindInfo) bool { return k.MastodonType != "" && !k.Solicited })
 
 func (f *Front) notificationPolicyRoutes() {
@@ -63,11 +63,11 @@ func (c *call) changePolicy() (any, error) {
 	}
 	from := social.NotifyFollowing
 	switch value := c.param("for_not_following"); value {
-	case "", renderPolicy(p)["for_not_following"]: // finer preferences stay
+	case "", renderPolicy(p)["for_not_following"]: // keep the finer-grained preferences
 		return renderPolicy(p), nil
 	case policyAccept:
 		from = social.NotifyAll
-	case policyDrop, "filter": // either way they appear when they are accepted again
+	case policyDrop, "filter": // in both cases they reappear when the policy is set to accept
 	default:
 		return nil, social.InvalidField("for_not_following", "must be accept, filter or drop")
 	}

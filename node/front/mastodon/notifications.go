@@ -77,7 +77,7 @@ func (c *call) notificationQuery(grouped bool) (q social.NotificationQuery, _ er
 	return q, err
 }
 
-// findNotifications returns the page that the request asks for.
+// findNotifications returns the requested page.
 func (c *call) findNotifications(q social.NotificationQuery) ([]inboxItem, error) {
 	for name, last := range map[string]bool{"max_id": false, "min_id": true, "since_id": true} {
 		if bound := c.param(name); bound != "" {
@@ -121,7 +121,7 @@ func (c *call) notification(n *inboxItem) (*notification, error) {
 	return all[0], nil
 }
 
-// notifications renders notifications in their order, without those that cannot be shown.
+// notifications renders notifications in order, omitting those that cannot be shown.
 func (c *call) notifications(items []inboxItem) ([]*notification, error) {
 	people, err := c.peopleOf(items)
 	if err != nil {

@@ -18,13 +18,13 @@ const (
 	groupsPath = "/api/v2/notifications"
 )
 
-// then waits for the next millisecond, by which notifications are ordered.
+// then waits for the next millisecond, since notifications are ordered by millisecond.
 func (a *app) then() *app {
 	time.Sleep(time.Millisecond)
 	return a
 }
 
-// act sends a verb such as favourite to a status.
+// statusAction applies an action such as favourite to a status.
 func (a *app) act(verb, status string) reply {
 	a.t.Helper()
 	return a.then().post("/api/v1/statuses/"+status+"/"+verb, nil)
@@ -122,7 +122,8 @@ func TestTheEndOfAPollAndAnEditNotifyThoseConcerned(t *testing.T) {
 	ada.then().do("PUT", "/api/v1/statuses/"+post, object{"status": "second"})
 	eve.await(inboxPath, "*.type", "update").has("0.account.id", ada.id, "0.status.id", post)
 
-	// A busy machine may not get the vote in before the end; then the next poll stays open longer.
+	// On a busy machine the poll may end before the vote arrives; then the next poll stays open
+	// longer.
 	for open := time.Second; ; open *= 2 {
 		poll, err := ada.v1().Post(t.Context(), client.NewPost{Text: "which?", Poll: &social.NewPoll{Options: []string{"a", "b"}, EndsAt: time.Now().Add(open)}})
 		if err == nil && bob.v1().Vote(t.Context(), poll.ID, 0) == nil && time.Now().Before(poll.Poll.EndsAt) {
@@ -148,7 +149,7 @@ func TestAMutedThreadNotifiesNoMore(t *testing.T) {
 	ada.get("/api/v1/statuses/"+root).has("muted", true)
 	bob.get("/api/v1/statuses/"+root).has("muted", false)
 
-	bob.do("DELETE", "/api/v1/statuses/"+first, nil) // the thread outlives a gap
+	bob.do("DELETE", "/api/v1/statuses/"+first, nil) // the thread survives a deleted post
 	third := bob.then().publish("third", "in_reply_to_id", second)
 	bob.act("favourite", root)
 	other := bob.then().publish("elsewhere, @" + ada.name)

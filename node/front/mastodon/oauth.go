@@ -73,8 +73,8 @@ func (f *Front) verifyApp(c *call) (any, error) {
 	return f.renderApp(app), err
 }
 
-// forClient returns the handler of a route on which an app authenticates with its secret. Errors
-// of the protocol have the form of RFC 6749, 5.2.
+// forClient returns the handler of a route on which an app authenticates with its secret. Protocol
+// errors have the format of RFC 6749, 5.2.
 func (f *Front) forClient(serve func(*call, oauth.App) (any, error)) handler {
 	return func(c *call) (reply any, _ error) {
 		id, secret := c.clientCredentials()
@@ -101,8 +101,8 @@ func (f *Front) forClient(serve func(*call, oauth.App) (any, error)) handler {
 	}
 }
 
-// clientCredentials returns those of the Authorization header, or else of the parameters. Ids and
-// secrets are alphanumeric, so the header's need no unescaping.
+// clientCredentials returns the credentials in the Authorization header, or else in the parameters.
+// Ids and secrets are alphanumeric, so the header needs no unescaping.
 func (c *call) clientCredentials() (id, secret string) {
 	if id, secret, ok := c.Request.BasicAuth(); ok {
 		return id, secret
@@ -131,7 +131,8 @@ func (f *Front) issueToken(c *call, app oauth.App) (_ any, err error) {
 	return token, err
 }
 
-// scope returns the scopes that a request asks for. Some apps use the name that registration has.
+// scope returns the requested scopes. Some apps send them as "scopes", the name used at
+// registration.
 func (c *call) scope() string { return cmp.Or(c.param("scope"), c.param("scopes")) }
 
 func (c *call) credentials() oauth.Credentials {

@@ -42,7 +42,7 @@ func registerClient(t testing.TB) oauthClient {
 	return oauthClient{a, made.at("client_id"), made.at("client_secret")}
 }
 
-// send posts the client's credentials, and further pairs of name and value.
+// send posts the client's credentials, and further name, value pairs.
 func (c oauthClient) send(path string, pairs ...string) reply {
 	c.t.Helper()
 	form := url.Values{"client_id": {c.clientID}, "client_secret": {c.secret}}
@@ -52,7 +52,7 @@ func (c oauthClient) send(path string, pairs ...string) reply {
 	return c.try("POST", path, form)
 }
 
-// holding returns an app with the token of a reply.
+// withToken returns an app that uses the token in a reply.
 func (c oauthClient) holding(granted reply) *app {
 	c.t.Helper()
 	return &app{t: c.t, cluster: c.cluster, token: granted.is(200).at("access_token")}
@@ -73,7 +73,7 @@ func (c oauthClient) consentPage(redirect string) reply {
 
 var hiddenField = regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`)
 
-// filledIn returns the form of a page, with further pairs of name and value.
+// filledIn returns the form of a page, with further name, value pairs.
 func filledIn(page reply, pairs ...string) url.Values {
 	form := url.Values{}
 	for _, field := range hiddenField.FindAllStringSubmatch(string(page.body), -1) {
@@ -90,7 +90,7 @@ func (c oauthClient) submit(page reply, pairs ...string) reply {
 	return c.try("POST", "/oauth/authorize", filledIn(page, pairs...))
 }
 
-// redirected returns the parameters with which a reply sends the browser to the callback.
+// redirected returns the parameters of a reply's redirect to the callback.
 func redirected(r reply) url.Values {
 	r.t.Helper()
 	to := r.is(http.StatusSeeOther).header.Get("Location")
@@ -232,5 +232,6 @@ func TestEveryRouteThatTakesATokenEnforcesAScope(t *testing.T) {
 	}
 }
 
-// routesForAnyScope take a token, and tell nothing of its account or check the scope themselves.
+// routesForAnyScope take a token, but either reveal nothing about its account or check the scope
+// themselves.
 var routesForAnyScope = []string{"GET /api/v1/apps/verify_credentials", "GET /api/v1/streaming", "GET /api/v1/streaming/{stream...}"}

@@ -35,7 +35,7 @@ func (c *call) paging(size pageSize) (paging, error) {
 
 // link sets the Link header to the page after next and the one before prev. Either may be empty.
 func (c *call) link(next, prev string) {
-	query, _ := url.ParseQuery(c.Request.URL.RawQuery) // parseParams has refused a malformed one
+	query, _ := url.ParseQuery(c.Request.URL.RawQuery) // parseParams has already rejected a malformed query
 	for _, name := range []string{"max_id", "min_id", "since_id", "access_token"} {
 		query.Del(name)
 	}
@@ -55,11 +55,11 @@ func (c *call) link(next, prev string) {
 	}
 }
 
-// newerCursor begins the cursor for the items after an id; see schema.Timeline.
+// newerCursor is the prefix of the cursor for the items newer than an id; see schema.Timeline.
 const newerCursor = "~"
 
-// pageByID returns the page that a request asks for of a list that is sorted by id, newest
-// first, and has the cursors of schema.Timeline. It sets the Link header.
+// pageByID returns the requested page of a list that is sorted by id, newest first, and uses the
+// cursors of schema.Timeline. It sets the Link header.
 func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	p, err := c.paging(size)
 	if err != nil {
@@ -77,7 +77,7 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 		cut.Cursor = newerCursor + above
 	}
 	var page social.Page[T]
-	// Apps take an empty page for the end of the list, so look beyond a long run of hidden items.
+	// Apps treat an empty page as the end of the list, so look beyond a long run of hidden items.
 	for range maxPages {
 		if page, err = fetchComplete(c, cut, fetch); err != nil {
 			return nil, err
@@ -101,8 +101,8 @@ func pageByID[T any](c *call, size pageSize, id func(T) string, fetch func(socia
 	return items, nil
 }
 
-// stoppedAt returns the id at which a service stopped looking for the items of a page that is
-// not full, or "" if the page is full or the list has ended.
+// stoppedAt returns the id at which a service stopped scanning for a page that is not full, or ""
+// if the page is full or the list has ended.
 func stoppedAt[T any](page social.Page[T], id func(T) string, cut social.PageRequest) string {
 	newest, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	switch {
@@ -144,8 +144,8 @@ func mergePages[T any](pages []social.Page[T], id func(T) string, cut social.Pag
 	return merged
 }
 
-// cutOut returns a page of items that are in memory, in any order and with repetitions, as
-// pageByID expects it.
+// slicePage returns a page, as pageByID expects it, of in-memory items that may be unsorted and
+// contain duplicates.
 func cutOut[T any](items []T, id func(T) string, cut social.PageRequest) (page social.Page[T]) {
 	bound, newer := strings.CutPrefix(cut.Cursor, newerCursor)
 	items = slices.SortedFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(id(b), id(a)) })
@@ -161,7 +161,7 @@ func cutOut[T any](items []T, id func(T) string, cut social.PageRequest) (page s
 	return page
 }
 
-// maxPages bounds the pages that one request collects from a service.
+// maxPages is the maximum number of pages that one request collects from a service.
 const maxPages = 10
 
 // collect returns the first n items of a list, or as many as maxPages pages have.
@@ -180,7 +180,7 @@ func collect[T any](n int, fetch func(social.PageRequest) (social.Page[T], error
 	return items[:min(n, len(items))], nil
 }
 
-// pageByOffset returns the page that a request asks for with offset and limit.
+// pageByOffset returns the page that the request selects with offset and limit.
 func pageByOffset[T any](c *call, size pageSize, fetch func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	var in struct {
 		Offset int `param:"offset"`

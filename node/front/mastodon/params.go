@@ -20,14 +20,14 @@ import (
 // JSON: values are nil, strings, booleans, json.Numbers, []any and map[string]any.
 type params = map[string]any
 
-// Bounds of a query or form.
+// Limits of a query or form.
 const (
 	maxParams  = 1000
 	maxNesting = 8
 )
 
-// parseParams merges the parameters of a query and a body, which takes precedence. Apps leave the
-// content type out or get it wrong, so a body that begins like a JSON object is taken for one.
+// parseParams merges the parameters of a query and a body, which takes precedence. Apps omit the
+// content type or get it wrong, so a body that begins like a JSON object is parsed as one.
 func parseParams(query, contentType string, body []byte) (params, error) {
 	all := params{}
 	if err := parseForm(all, query); err != nil {
@@ -133,8 +133,8 @@ func addParam(into params, name, value string) error {
 	return nil
 }
 
-// insert returns a tree with a value added below keys. A repeated name makes a list. In a[][b],
-// a member that the last object already has begins the next one, as in Rails.
+// insert returns a tree with a value added below keys. A repeated name makes a list. As in Rails,
+// a[][b] starts a new object if the last one already has the member b.
 func insert(tree any, keys []string, value string) any {
 	if len(keys) == 0 && tree == nil {
 		return value

@@ -58,7 +58,7 @@ func (f *Front) createStatus(c *call) (any, error) {
 		return nil, err
 	case at != nil:
 		return c.scheduledStatus(*job)
-	case job != nil: // only an error makes an app tell its user that there is no post yet
+	case job != nil: // an app tells its user that the post is not yet published only if it gets an error
 		return nil, social.Errorf(social.Conflict, "your post was received and is awaiting a moderator's approval; do not send it again")
 	case p.Quote != "":
 		return c.statusByID(p.ID) // with the quoted post
@@ -95,7 +95,7 @@ func (c *call) newPost(in statusInput, at time.Time) (n social.NewPost, err erro
 	if n.Visibility == "" {
 		defaults, err = c.f.Users.PostingDefaults(c.ctx, c.who, c.who.User)
 	}
-	if defaults.Visibility.Open() { // nobody may quote the others anyway
+	if defaults.Visibility.Open() { // posts with other visibilities cannot be quoted anyway
 		err = unsupported("limiting who may quote a post")
 	}
 	return n, err
@@ -109,7 +109,8 @@ func (c *call) postingHost() string {
 	return ""
 }
 
-// editStatus replaces a status: as in Mastodon, a warning or media that the request leaves out are removed.
+// editStatus replaces a status: as in Mastodon, a content warning or media that the request omits
+// are removed.
 func (f *Front) editStatus(c *call) (any, error) {
 	var in statusInput
 	if err := c.bind(&in); err != nil {

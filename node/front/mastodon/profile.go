@@ -23,7 +23,7 @@ type credentialAccount struct {
 	Role   role          `json:"role"`
 }
 
-// accountSource has a profile's texts as they were typed, and the defaults for new posts.
+// accountSource holds a profile's raw text, and the defaults for new posts.
 type accountSource struct {
 	Note                string         `json:"note"`
 	Fields              []profileField `json:"fields"`
@@ -36,7 +36,7 @@ type accountSource struct {
 	QuotePolicy         string         `json:"quote_policy"`
 }
 
-// role grants no permissions, which would make apps offer Mastodon's admin API.
+// role grants no permissions, since any would make apps offer Mastodon's admin API.
 type role struct {
 	accountRole
 	Permissions string `json:"permissions"`
@@ -140,8 +140,8 @@ func (f *Front) updateProfile(c *call) (any, error) {
 	return f.ownAccount(c)
 }
 
-// patch returns the changes to a profile. Apps send the whole form, so a switch counts only if it
-// differs; discoverable and indexable are one switch here.
+// patch returns the changes to a profile. Apps send the whole form, so a flag counts only if it
+// differs. Grapevine has one flag for both discoverable and indexable.
 func (in profileInput) patch(u social.User) social.UserPatch {
 	patch := social.UserPatch{DisplayName: in.DisplayName, Bio: in.Note}
 	if in.Locked != nil && *in.Locked != u.Locked {

@@ -95,11 +95,11 @@ func (c *call) pushSubscription(s social.PushSubscription, err error) (any, erro
 	return pushSubscription{ID: s.ID, Endpoint: s.Endpoint, Standard: s.Standard, Alerts: s.Alerts, Policy: s.Policy, ServerKey: c.f.Push.PublicKey()}, err
 }
 
-// maxPushBody bounds the characters of a push message's body.
+// maxPushBody is the maximum length of a push message's body, in characters.
 const maxPushBody = 140
 
-// PushPayload returns what Mastodon's apps expect in a push message. They tell their accounts apart by its
-// token, and use it to fetch the notification.
+// PushPayload returns the payload that Mastodon apps expect in a push message. They use its token
+// to identify the account and to fetch the notification.
 func PushPayload(m push.Message) any {
 	n, actor := m.Notification, m.Notification.Actors[0]
 	kind := n.Kind.Info()
@@ -117,7 +117,7 @@ func PushPayload(m push.Message) any {
 		"access_token": m.Token, "preferred_locale": "en", "notification_id": n.ID, "notification_type": kind.MastodonType,
 		"title": fmt.Sprintf(title, cmp.Or(actor.DisplayName, actor.Username)), "body": body,
 	}
-	// All else fits even if every character is escaped, but the address of the icon may not.
+	// Everything else fits even if every character is escaped, but the icon's URL may not.
 	c := &call{base: m.Origin}
 	for _, icon := range []string{c.pictureURL(actor.Avatar, defaultAvatar), c.pictureURL("", defaultAvatar), ""} {
 		if payload["icon"] = icon; push.Fits(payload) {

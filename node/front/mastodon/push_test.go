@@ -90,7 +90,7 @@ const privateKey = require('crypto').createECDH('prime256v1');
 privateKey.setPrivateKey(Buffer.from(params.own, 'base64url'));
 process.stdout.write(require('http_ece').decrypt(require('fs').readFileSync(0), {...params, privateKey}));`
 
-// decrypt returns the payload of a message as a reply, for its methods.
+// decrypt returns the payload of a message, wrapped in a reply so that its methods can be used.
 func (p *phone) decrypt(m pushed) reply {
 	p.t.Helper()
 	params := object{"version": m.header.Get("Content-Encoding"), "own": base64URL(p.key.Bytes()), "authSecret": base64URL(p.auth)}

@@ -70,14 +70,14 @@ func (f *Front) getRelationships(c *call) (any, error) {
 	return c.relationships(ids)
 }
 
-// relationChange changes the relation of who, whom ref names, to another account.
+// relationChange changes the relation between the caller, identified by ref, and another account.
 type relationChange func(ctx context.Context, who social.Identity, ref, other string) error
 
 func relate(change relationChange) handler {
 	return func(c *call) (any, error) { return c.relate(change) }
 }
 
-// relate changes the relation to the account of the path, and returns the result.
+// relate changes the relation to the account in the path, and returns the result.
 func (c *call) relate(change relationChange) (relationship, error) {
 	other, err := c.f.Users.Resolve(c.ctx, c.id())
 	if err == nil {
@@ -134,7 +134,7 @@ func ownRelations(list func(context.Context, social.Identity, string, social.Pag
 	}
 }
 
-// maxFamiliar bounds the familiar followers of one account. Apps show two or three.
+// maxFamiliar is the maximum number of familiar followers per account. Apps show two or three.
 const maxFamiliar = 10
 
 func (f *Front) familiarFollowers(c *call) (any, error) {

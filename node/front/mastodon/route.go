@@ -13,15 +13,15 @@ import (
 	"grapevine/services/social"
 )
 
-// maxBody bounds the bytes of a request's body, except for uploads. The longest post with all its
-// descriptions fits, even as a form, which takes 12 bytes for an emoji.
+// maxBody is the maximum size of a request body in bytes, except for uploads. The longest post with
+// all its descriptions fits, even as a form, which takes 12 bytes for an emoji.
 const maxBody = 256 << 10
 
 // handler answers a request. What it returns is sent as JSON, and nil as {}, unless it has
 // written the reply itself.
 type handler func(c *call) (any, error)
 
-// route is a line of the route table.
+// route is an entry of the route table.
 type route struct {
 	pattern string // as for http.ServeMux
 	need    access
@@ -34,7 +34,7 @@ type route struct {
 	token func(r *http.Request) string
 }
 
-// handle adds a route, and returns it for changes to its policy.
+// handle adds a route, and returns it so that the caller can change its policy.
 func (f *Front) handle(pattern string, need access, scope string, serve handler) *route {
 	rt := &route{pattern: pattern, need: need, scope: scope, serve: serve}
 	rt.policy = gateway.Policy{Session: true, Forward: true, IgnoreToken: need == anyone, Compress: true, MaxBody: maxBody, CORS: &cors}
@@ -80,8 +80,8 @@ type call struct {
 	*gateway.Exchange
 	f      *Front
 	ctx    context.Context
-	who    social.Identity // anonymous without the token of an account
-	base   string          // begins absolute URLs
+	who    social.Identity // anonymous unless the request has an account's token
+	base   string          // prefix of absolute URLs
 	params params          // of the query and the body
 }
 
@@ -155,7 +155,7 @@ func writeJSON(x *gateway.Exchange, status int, body []byte) {
 	_, _ = x.Write(body) // fails only if the client is gone
 }
 
-// reportQuota says in the reply what is left of a rate limit, and when it next grows.
+// reportQuota adds to the reply the remaining quota of a rate limit, and when it next grows.
 func (c *call) reportQuota(q ratelimit.Quota) {
 	if q.Limit > 0 {
 		setQuota(c.Header(), q.Limit, q.Remaining, q.Next)
@@ -178,7 +178,8 @@ func (f *Front) noRoute(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	switch {
-	// Also for unknown paths: an app in a browser could not tell their 404 from a network error.
+	// Also for unknown paths: otherwise an app in a browser could not distinguish their 404 from a
+	// network error.
 	case c.Preflight("GET, POST, PUT, PATCH, DELETE"):
 	case len(methods) == 0:
 		c.Fail(gateway.NewError(gateway.NotFound, "", "Grapevine does not serve this part of Mastodon's API"))

@@ -45,7 +45,7 @@ type scheduledPoll struct {
 	HideTotals bool     `json:"hide_totals"`
 }
 
-// scheduledStatus renders a job, or returns NotFound unless it is a post that waits.
+// scheduledStatus renders a job, or returns NotFound unless it is a pending post.
 func (c *call) scheduledStatus(job social.Job) (*scheduledStatus, error) {
 	n, err := builtin.ScheduledPost(job)
 	if err != nil {
@@ -68,7 +68,8 @@ func (c *call) scheduledStatus(job social.Job) (*scheduledStatus, error) {
 	return s, nil
 }
 
-// maxScheduled bounds the scheduled posts that apps can list: those that are due first.
+// maxScheduled is the maximum number of scheduled posts that apps can list. Those due first are
+// listed.
 const maxScheduled = 300
 
 func (f *Front) listScheduled(c *call) (any, error) {
@@ -121,7 +122,7 @@ func (f *Front) reschedule(c *call) (any, error) {
 }
 
 func (f *Front) deleteScheduled(c *call) (any, error) {
-	if _, err := f.getScheduled(c); err != nil { // the account's other jobs are not an app's to delete
+	if _, err := f.getScheduled(c); err != nil { // apps must not delete the account's other jobs
 		return nil, err
 	}
 	return nil, f.Jobs.Delete(c.ctx, c.who, c.id())

@@ -15,7 +15,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// schemaFile is an OpenAPI document of Mastodon's API, which lies beside the repository if at all.
+// schemaFile is an OpenAPI document of Mastodon's API. It is stored outside the repository, and may
+// be absent.
 const schemaFile = "../../../../shared/data/mastodon-api/schema.json"
 
 type reference struct {

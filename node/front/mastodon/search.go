@@ -61,7 +61,7 @@ func (f *Front) search(c *call) (any, error) {
 	return found, err
 }
 
-// resolve finds what is at the address of a profile or post, given its path after the @.
+// resolve finds the profile or post at a URL, given the part of its path after the @.
 func (c *call) resolve(path string) (found searchResults, err error) {
 	if name, id, _ := strings.Cut(path, "/"); id != "" {
 		var s *status

@@ -32,7 +32,7 @@ func (c *connection) serveSocket(start func()) error {
 	c.out = out
 	start()
 	c.workers.Go(func() { c.end(c.readCommands(out)) })
-	// Errors of closing mean that the client is gone.
+	// An error from closing means that the client is gone.
 	switch err := c.watch(); {
 	case errors.Is(err, errRevoked):
 		_ = conn.Close(websocket.StatusPolicyViolation, err.Error())
@@ -94,7 +94,7 @@ func (s socket) write(ctx context.Context, message any) error {
 	return s.conn.Write(ctx, websocket.MessageText, frame)
 }
 
-// beat sends a ping and waits for the pong, to detect a dead client.
+// keepAlive sends a ping and waits for the pong, to detect a dead client.
 func (s socket) beat(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, gateway.StallTimeout)
 	defer cancel()

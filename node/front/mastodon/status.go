@@ -107,8 +107,8 @@ func (c *call) status(p *social.Post) (*status, error) {
 	return all[0], nil
 }
 
-// statuses renders posts in their order, and reads all their accounts at once. It leaves out
-// nil, and posts whose author is gone.
+// statuses renders posts in order, and loads all their accounts at once. It omits nil posts and
+// posts whose author is gone.
 func (c *call) statuses(posts []*social.Post) ([]*status, error) {
 	people, err := c.peopleIn(posts)
 	if err != nil {
@@ -136,11 +136,11 @@ func appendPeople(ids []string, p *social.Post) []string {
 	if p == nil {
 		return ids
 	}
-	ids = append(ids, p.Recipients()...) // its text need not name them
+	ids = append(ids, p.Recipients()...) // the text need not mention them
 	return appendPeople(appendPeople(append(ids, p.Author), p.Reposted), p.Quoted)
 }
 
-// renderStatus must depend on nothing but what encodeStatus compares.
+// renderStatus must depend only on what encodeStatus compares.
 func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	if p == nil || people[p.Author].user.ID == "" {
 		return nil
@@ -163,7 +163,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	s.Filtered = filterResults(p.Filtered)
 	if v := p.Viewer; v != nil {
 		s.Favourited, s.Reblogged, s.Bookmarked, s.Muted = v.Liked, v.Reposted, v.Bookmarked, v.Muted
-		// Counts follow by fan-out, and must not contradict what the viewer just did.
+		// Counts are updated later by fan-out, but must not contradict what the viewer just did.
 		s.FavouritesCount, s.ReblogsCount = max(s.FavouritesCount, recount(0, false, v.Liked)), max(s.ReblogsCount, recount(0, false, v.Reposted))
 	}
 	if quoted := c.renderStatus(p.Quoted, people); quoted != nil {
@@ -180,7 +180,7 @@ func (c *call) renderStatus(p *social.Post, people map[string]person) *status {
 	return s
 }
 
-// mentions returns the accounts that a post names, and its other recipients.
+// mentions returns the accounts that a post mentions, and its other recipients.
 func (c *call) mentions(p *social.Post, people map[string]person) []mention {
 	var all []mention
 	add := func(id, name string) {

@@ -24,7 +24,7 @@ func (c *call) statusByID(id string) (*status, error) {
 	return c.status(p)
 }
 
-// subject returns the post of the path or, if that is a repost, the original.
+// subject returns the post in the path or, if that is a repost, the original.
 func (c *call) subject() (*social.Post, error) {
 	p, err := c.f.Posts.View(c.ctx, c.who, c.id())
 	if err == nil && p.Reposted != nil {
@@ -45,7 +45,7 @@ func (f *Front) getStatuses(c *call) (any, error) {
 	return c.statuses(posts)
 }
 
-// maxThreadPages bounds a context, which Mastodon does not page, to 500 replies.
+// maxThreadPages limits a context, which Mastodon does not page, to 500 replies.
 const maxThreadPages = 5
 
 func (f *Front) getContext(c *call) (any, error) {
@@ -69,7 +69,8 @@ func (f *Front) getContext(c *call) (any, error) {
 	return map[string][]*status{"ancestors": above, "descendants": below}, err
 }
 
-// statusEdit is Mastodon's StatusEdit. Only the text has versions; the rest is as it is now.
+// statusEdit is Mastodon's StatusEdit. Only the text is versioned; the other members have their
+// current values.
 type statusEdit struct {
 	Content          string       `json:"content"`
 	SpoilerText      string       `json:"spoiler_text"`

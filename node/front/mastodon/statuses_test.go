@@ -15,7 +15,7 @@ import (
 
 const statuses = "/api/v1/statuses"
 
-// publish posts a text with further parameters, in pairs of name and value, and returns the id.
+// publish posts a text with further parameters, as name, value pairs, and returns the id.
 func (a *app) publish(text string, more ...any) string {
 	a.t.Helper()
 	body := object{"status": text}
@@ -25,7 +25,8 @@ func (a *app) publish(text string, more ...any) string {
 	return a.post(statuses, body).at("id")
 }
 
-// sendPicture sends a form with a picture under a name, followed by fields in pairs of name and value.
+// sendPicture sends a form with an image under a name, followed by fields given as name, value
+// pairs.
 func (a *app) sendPicture(method, path, name string, fields ...string) reply {
 	a.t.Helper()
 	var body bytes.Buffer

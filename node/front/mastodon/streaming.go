@@ -17,10 +17,10 @@ import (
 
 const (
 	streamingPath = "/api/v1/streaming"
-	// heartbeat is the interval of keep-alives, at which the token is checked again, too.
+	// heartbeat is the keep-alive interval. The token is rechecked at the same interval.
 	heartbeat = 15 * time.Second
-	// maxSubscriptions bounds those of one connection. Each also counts against the limits of
-	// services/live, as does the connection itself.
+	// maxSubscriptions is the maximum number of subscriptions per connection. Each also counts
+	// against the limits of services/live, as does the connection itself.
 	maxSubscriptions = 16
 )
 
@@ -32,7 +32,8 @@ func (f *Front) streamingRoutes() {
 	}
 }
 
-// streamingToken finds the token where a browser can put it, since it cannot set headers.
+// streamingToken looks for the token in the places that a browser can use, since it cannot set
+// headers.
 func streamingToken(r *http.Request) string {
 	return cmp.Or(r.URL.Query().Get("access_token"), socketProtocol(r))
 }
@@ -61,7 +62,7 @@ var errRevoked = errors.New("the token is no longer valid")
 // connection is a client's WebSocket or event stream. Each subscription has a goroutine.
 type connection struct {
 	*call
-	held    *live.Stream    // counts the connection, and says when to check its token
+	held    *live.Stream    // counts the connection, and signals when to recheck its token
 	open    context.Context // ends with the connection
 	end     context.CancelCauseFunc
 	out     sink
@@ -70,14 +71,16 @@ type connection struct {
 	subscriptions map[topic]*subscription
 }
 
-// stream serves a connection until the client leaves, the token ends or the node stops.
+// stream serves a connection until the client disconnects, the token becomes invalid or the node
+// stops.
 func (f *Front) stream(c *call) (any, error) {
 	held, err := f.Live.Hold(c.who)
 	if err != nil {
 		return nil, err
 	}
 	defer held.Close()
-	// The request's session does not apply to later reads: what wakes a stream names the writes they must see.
+	// The request's session does not apply to later reads: each wake-up specifies the writes that
+	// they must see.
 	open, end := context.WithCancelCause(store.WithRequest(c.ClientContext(), nil))
 	conn := &connection{call: c, held: held, open: open, end: end, subscriptions: map[topic]*subscription{}}
 	defer conn.workers.Wait()
@@ -107,7 +110,7 @@ func (f *Front) stream(c *call) (any, error) {
 	return nil, err
 }
 
-// requestedTopic returns the topic that the path or the query names, if any.
+// requestedTopic returns the topic in the path or the query, if any.
 func (c *call) requestedTopic() topic {
 	t := topic{Stream: strings.ReplaceAll(c.Request.PathValue("stream"), "/", ":"), Tag: c.param("tag"), List: c.param("list")}
 	t.Stream = cmp.Or(t.Stream, c.param("stream"))
@@ -171,7 +174,8 @@ func (w *eventWriter) send(_ context.Context, e event) error {
 	return w.write("event: " + e.Name + "\ndata: " + data + "\n\n")
 }
 
-// beat sends a comment. No blank line follows, which some apps would take for an empty event.
+// keepAlive sends a comment. No blank line follows, because some apps would treat that as an empty
+// event.
 func (w *eventWriter) beat(context.Context) error { return w.write(":thump\n") }
 
 func (w *eventWriter) write(s string) error {

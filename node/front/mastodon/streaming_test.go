@@ -44,8 +44,8 @@ func (a *app) listen(t *testing.T, query string) *listener {
 	return &listener{t: t, ctx: ctx, conn: conn}
 }
 
-// say sends commands and returns the statuses of their refusals. A last command that is always
-// refused shows that the node has handled them.
+// sendCommands sends commands and returns the statuses of those that were rejected. A final
+// command, which is always rejected, shows that the node has handled them.
 func (l *listener) say(commands ...object) (refusals []int) {
 	l.t.Helper()
 	for _, command := range append(commands, object{"type": "subscribe", "stream": "nonsense"}) {

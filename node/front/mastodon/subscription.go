@@ -30,7 +30,8 @@ func (t topic) normal() topic {
 	return t
 }
 
-// name returns the stream member of the topic's events. Apps compare it with what they asked for.
+// name returns the stream member of the topic's events. Apps compare it with what they subscribed
+// to.
 func (t topic) name() []string {
 	if parameter := t.Tag + t.List; parameter != "" {
 		return []string{t.Stream, parameter}
@@ -77,7 +78,7 @@ type subscription struct {
 	stream *live.Stream
 	cancel context.CancelFunc
 
-	// The user stream tells of changes to the account's filters.
+	// The user stream reports changes to the account's filters.
 	filters     []byte // as JSON
 	filtersRead time.Time
 }
@@ -120,7 +121,7 @@ func (s *subscription) close() {
 func (s *subscription) run() {
 	defer s.close()
 	for s.ctx.Err() == nil {
-		// Next must return now and then to notice new hashtags and list members.
+		// Next must return periodically, so that new hashtags and list members are picked up.
 		ctx, cancel := context.WithTimeout(s.ctx, heartbeat)
 		events, err := s.stream.Next(ctx)
 		cancel()
@@ -131,7 +132,7 @@ func (s *subscription) run() {
 			err = s.send("filters_changed", "")
 		}
 		if errors.Is(err, live.ErrDraining) {
-			return // the connection learns that, too
+			return // the connection gets the same error
 		}
 		if err != nil && s.ctx.Err() == nil {
 			s.conn.end(err)
@@ -139,8 +140,9 @@ func (s *subscription) run() {
 	}
 }
 
-// filtersChanged reads the filters of a user stream, and reports whether they differ from those it
-// read last. It asks a majority, since the announcement of a change may overtake the change.
+// filtersChanged reads the filters of a user stream, and reports whether they changed since the
+// last read. It reads from a quorum, since the announcement of a change may arrive before the
+// change.
 func (s *subscription) filtersChanged(ctx context.Context) bool {
 	if s.topic.Stream != "user" {
 		return false

@@ -56,8 +56,8 @@ func (c *call) tags(names []string) ([]tag, error) {
 
 func unixText(t time.Time) string { return strconv.FormatInt(t.Unix(), 10) }
 
-// namedTag answers with the hashtag of the path, after an action on it unless that is nil. Every
-// valid hashtag exists, whether it has been used or not.
+// namedTag answers with the hashtag in the path, after applying action to it unless that is nil.
+// Every valid hashtag exists, whether or not it has been used.
 func (c *call) namedTag(act func(context.Context, social.Identity, string) error) (any, error) {
 	name := social.FoldTag(c.id())
 	if name == "" {

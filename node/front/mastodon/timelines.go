@@ -62,7 +62,7 @@ func (f *Front) publicTimeline(c *call) (any, error) {
 	})
 }
 
-// maxMoreTags bounds each of any, all and none, as in Mastodon.
+// maxMoreTags is the maximum number of hashtags in each of any, all and none, as in Mastodon.
 const maxMoreTags = 4
 
 // foldTags returns the first valid hashtags of a list, folded.

@@ -1,7 +1,8 @@
 package mastodon
 
-// unsupportedRoutes answers for what Grapevine lacks. Apps read these lists when they start or show
-// a profile, and many give up on an error, so the lists are empty. Writes fail and say why.
+// unsupportedRoutes adds routes for features that Grapevine lacks. Apps read these lists when they
+// start or show a profile, and many give up on an error, so the lists are empty. Writes fail with
+// an explanation.
 func (f *Front) unsupportedRoutes() {
 	for _, r := range []struct {
 		path  string

@@ -26,7 +26,7 @@ func (c *call) readFiles(takers map[string]func(io.Reader) error) error {
 	if boundary == "" {
 		return nil
 	}
-	c.ctx = context.WithoutCancel(c.ctx) // an upload takes as long as its client keeps sending
+	c.ctx = context.WithoutCancel(c.ctx) // an upload may continue as long as its client keeps sending
 	taken := map[string]bool{}
 	return c.Upload(c.f.Media.MaxBytes()+maxBody, func(body io.Reader) error {
 		return parseMultipart(c.params, multipart.NewReader(body, boundary), func(part *multipart.Part) (bool, error) {

@@ -12,20 +12,20 @@ import (
 	"grapevine/services/social"
 )
 
-// subject says what the test of who sees what puts into a route.
+// subject says what the visibility test substitutes into a route.
 type subject int
 
 const (
-	nothing     subject = iota // it is asked once
-	hiddenThing                // each id that the viewer may not know; the reply must be that for an unused id
-	anyPost                    // as hiddenThing, and also each post that the viewer may see
+	nothing     subject = iota // the route is requested once
+	hiddenThing                // each id that is hidden from the viewer; the reply must equal that for an unused id
+	anyPost                    // like hiddenThing, and also each post that the viewer may see
 	theAuthor                  // the id of the account that has the secrets
 	theTag                     // the hashtag in all its posts
-	elsewhere                  // it is not asked, for the reason given
+	elsewhere                  // the route is not requested, for the reason given
 )
 
-// visibilityRule covers routes that are asked alike. Routes are separated by commas and begin with
-// /api/v1/ unless they begin with a slash. In the query, ID stands for the subject.
+// visibilityRule covers routes that are tested in the same way. Routes are separated by commas and
+// are relative to /api/v1/ unless they begin with a slash. In the query, ID stands for the subject.
 type visibilityRule struct {
 	subject
 	method, routes, query string
@@ -115,14 +115,16 @@ func TestEveryRouteHasAVisibilityRule(t *testing.T) {
 	}
 }
 
-// secret is something of the author's. Its id and its mark, a word in its text, must reach only its readers.
+// secret is an object that the author created. Its id and its mark, a word in its text, must reach
+// only its readers.
 type secret struct {
 	id, mark string
 	post     bool
 	readers  []string
 }
 
-// secrets is an author, viewers named after what they are to the author, and what the author has made.
+// secrets holds an author, viewers named after their relation to the author, and the author's
+// objects.
 type secrets struct {
 	author  *app
 	viewers map[string]*app
@@ -180,7 +182,7 @@ func makeSecrets(t *testing.T) *secrets {
 	add("conversation", false, "mentioned", func(string) string { return ada.await("/api/v1/conversations", "#", 1).at("0.id") })
 	ada.post(accounts+blocked.id+"/block", nil)
 
-	// Wait until the consequences are there that could leak.
+	// Wait for the asynchronous effects that could leak.
 	follower.await("/api/v1/timelines/home", "#", 4)
 	mentioned.await(statuses+"/"+public+"/context", "descendants.*.id", private+" "+answer+" "+direct)
 	follower.await("/api/v2/search?q=privateof"+ada.name, "statuses.*.id", private)
@@ -215,7 +217,7 @@ func TestNoRouteTellsWhatTheViewerMayNotSee(t *testing.T) {
 
 var wildcard = regexp.MustCompile(`\{.*?\}`)
 
-// check asks a route as a viewer, about every subject of its rule.
+// check requests a route as a viewer, for every subject of its rule.
 func (w *secrets) check(t *testing.T, name string, rule visibilityRule, path string) {
 	t.Helper()
 	hidden := slices.DeleteFunc(slices.Clone(w.all), func(s secret) bool { return slices.Contains(s.readers, name) })

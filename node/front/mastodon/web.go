@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// The pictures of accounts that have none. Apps recognize them by these names.
+// The default images of accounts. Apps recognize them by these names.
 const (
 	defaultAvatar = "/avatars/original/missing.png"
 	defaultHeader = "/headers/original/missing.png"
@@ -17,7 +17,7 @@ const (
 
 const healthPath = "/health"
 
-// healthy says that the process is running.
+// healthy reports that the process is running.
 func healthy(c *call) (any, error) {
 	c.Header().Set("Content-Type", "text/plain")
 	_, err := c.Write([]byte("OK"))

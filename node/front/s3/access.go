@@ -26,7 +26,8 @@ import (
 	"grapevine/store"
 )
 
-// keys tells the library for whom access keys act. To the library an account is an id.
+// iamService resolves access keys to accounts for the library, which identifies an account by its
+// id.
 type keys struct{ g *Gateway }
 
 var errNoAccounts = s3err.GetAPIError(s3err.ErrAdminMethodNotSupported)
@@ -42,8 +43,8 @@ func (k keys) GetUserAccount(access string) (auth.Account, error) {
 	return auth.Account{Access: user, Secret: secret, Role: auth.RoleUserPlus}, k.g.answer(err, "", "")
 }
 
-// ResolveAccounts implements auth.IAMService: it returns those of the ids in a policy that
-// cannot be accounts.
+// ResolveAccounts implements auth.IAMService: it returns the ids in a policy that cannot be
+// accounts.
 func (keys) ResolveAccounts(ids []string) ([]string, error) {
 	missing := []string{}
 	for _, id := range ids {
@@ -60,7 +61,7 @@ func (keys) DeleteUserAccount(string) error                    { return errNoAcc
 func (keys) ListUserAccounts() ([]auth.Account, error)         { return nil, errNoAccounts }
 func (keys) Shutdown() error                                   { return nil }
 
-// requestTime bounds what a request does apart from moving content.
+// requestTime is the timeout of a request, excluding the transfer of content.
 const requestTime = 30 * time.Second
 
 // begin returns the context of a request's reads and writes.
@@ -69,8 +70,8 @@ func (g *Gateway) begin() (context.Context, context.CancelFunc) {
 	return store.WithRequest(ctx, &store.Request{}), cancel
 }
 
-// ownersMay lets the owner of a bucket do everything there, whatever policy stands. The library
-// would then let the owner copy from anywhere, so that is checked here.
+// allowOwner lets the owner of a bucket do everything in it, regardless of its policy. The library
+// would then let the owner copy from anywhere, so the source is checked here.
 func (g *Gateway) ownersMay(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		account, _ := utils.ContextKeyAccount.Get(ctx).(auth.Account)
@@ -95,7 +96,7 @@ func (g *Gateway) access(ctx fiber.Ctx, level auth.Permission) auth.AccessOption
 	return auth.AccessOptions{Acl: acl, AclPermission: level, Acc: account, Bucket: ctx.Params("bucket"), Iam: keys{g}}
 }
 
-// may checks that the caller may do something to what the request is about.
+// authorize checks that the caller may perform an action on the request's target.
 func (g *Gateway) may(ctx fiber.Ctx, action auth.Action, level auth.Permission) error {
 	name, key := target(ctx)
 	if utils.ContextKeyPublicBucket.IsSet(ctx) {
@@ -106,7 +107,7 @@ func (g *Gateway) may(ctx fiber.Ctx, action auth.Action, level auth.Permission) 
 	return auth.VerifyAccess(ctx, g, options)
 }
 
-// signer returns the account for which an access key signs.
+// signer returns the account that an access key belongs to.
 func (g *Gateway) signer(access string) (auth.Account, error) {
 	account, err := keys{g}.GetUserAccount(access)
 	if errors.Is(err, auth.ErrNoSuchUser) {
@@ -115,7 +116,7 @@ func (g *Gateway) signer(access string) (auth.Account, error) {
 	return account, err
 }
 
-// mayCopy checks whether an account may read what a request copies.
+// authorizeCopy checks whether an account may read the source of a copy.
 func (g *Gateway) mayCopy(ctx fiber.Ctx, account auth.Account) error {
 	name, key, _, err := backend.ParseCopySource(copySource(ctx))
 	if err != nil {
@@ -131,7 +132,7 @@ func (g *Gateway) mayCopy(ctx fiber.Ctx, account auth.Account) error {
 	})
 }
 
-// ownersOnly is the ACL of every bucket as the library sees it. Policies let others in.
+// ownersOnly is the ACL of every bucket as the library sees it. Policies grant access to others.
 func ownersOnly(b social.Bucket) auth.ACL {
 	return auth.ACL{Owner: b.Owner, Grantees: []auth.Grantee{
 		{Access: b.Owner, Permission: auth.PermissionFullControl, Type: types.TypeCanonicalUser},
@@ -147,10 +148,10 @@ func (g *Gateway) GetBucketAcl(ctx context.Context, in *s3.GetBucketAclInput) ([
 	return json.Marshal(ownersOnly(b))
 }
 
-// bucketKey is where a request remembers a bucket that it has looked up.
+// bucketKey is the key under which a request caches a bucket that it has looked up.
 type bucketKey string
 
-// bucket returns the bucket of a name. The library asks for it several times in one request.
+// bucket returns the bucket with a name. The library looks it up several times in one request.
 func (g *Gateway) bucket(ctx context.Context, name string) (social.Bucket, error) {
 	if b, ok := ctx.Value(bucketKey(name)).(social.Bucket); ok {
 		return b, nil
@@ -167,8 +168,8 @@ func (g *Gateway) bucket(ctx context.Context, name string) (social.Bucket, error
 	return b, nil
 }
 
-// verifyLink checks links that are signed in the second version of signatures, which the library
-// does not know. A link's signature is that of a request whose date is its end.
+// verifyLink checks presigned URLs that use Signature Version 2, which the library does not
+// support. Such a URL is signed like a request whose date is the URL's expiry.
 func (g *Gateway) verifyLink(stream bool) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		if utils.ContextKeyPublicBucket.IsSet(ctx) || !utils.IsPresignedURLAuthV2(ctx) {

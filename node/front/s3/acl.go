@@ -37,7 +37,7 @@ func aclNotOffered(what string) error {
 	}
 }
 
-// checkACL refuses a canned ACL that is not offered, or that the caller may not give.
+// checkACL rejects a canned ACL that is unsupported, or that the caller may not set.
 func (g *Gateway) checkACL(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		if r.name == metrics.ActionCreateBucket && ctx.Get(ownershipHeader) == "" { // the library's default forbids ACLs
@@ -57,7 +57,7 @@ func (g *Gateway) checkACL(r route) fiber.Handler {
 	}
 }
 
-// mayPublish checks that the caller may make what the request is about public.
+// authorizePublish checks that the caller may make the request's target public.
 func (g *Gateway) mayPublish(ctx fiber.Ctx, action auth.Action) error {
 	if err := g.may(ctx, action, auth.PermissionWriteAcp); err != nil {
 		return err
@@ -69,12 +69,13 @@ func (g *Gateway) mayPublish(ctx fiber.Ctx, action auth.Action) error {
 	return err
 }
 
-// read is what a request reads that an ACL may let anyone read: an object, or the list of a bucket.
+// read is the target of a read request that an ACL may make public: an object, or the listing of a
+// bucket.
 type read struct {
 	bucket, key string
 	action      auth.Action
 	public      bool           // the ACL was looked up, and is public-read
-	object      *social.Object // of that look-up, until the request uses it
+	object      *social.Object // the result of that lookup, until the request uses it
 }
 
 type readKey struct{}
@@ -87,7 +88,7 @@ func readOf(request context.Context) *read {
 	return &read{}
 }
 
-// noteRead records what the requests of a route read.
+// recordRead records the read target of a route's requests.
 func noteRead(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		name, key := target(ctx)
@@ -103,7 +104,7 @@ func noteRead(r route) fiber.Handler {
 	}
 }
 
-// readsPublic reports whether a request reads something public in the bucket of a name.
+// readsPublic reports whether a request reads something public in the named bucket.
 func (g *Gateway) readsPublic(request context.Context, name string, b social.Bucket) (bool, error) {
 	r := readOf(request)
 	switch {
@@ -192,7 +193,7 @@ func (g *Gateway) putACL(action auth.Action) controllers.Controller {
 	}
 }
 
-// wantedACL reads the ACL of a request: a canned one, or the grants that amount to one.
+// wantedACL reads the ACL of a request: a canned one, or grants that are equivalent to one.
 func (g *Gateway) wantedACL(ctx fiber.Ctx) (public bool, _ error) {
 	if canned := ctx.Get(aclHeader) != ""; canned == (len(ctx.BodyRaw()) > 0) {
 		return false, invalid("Send the ACL either in x-amz-acl or in the body.")

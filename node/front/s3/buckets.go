@@ -91,7 +91,7 @@ func (g *Gateway) DeleteBucket(request context.Context, name string) error {
 	return g.answer(g.cfg.Objects.DeleteBucket(ctx, b), name, "")
 }
 
-// set changes a part of a bucket; an empty value takes it away.
+// set changes a field of a bucket; an empty value removes it.
 func (g *Gateway) set(request context.Context, name string, field uint8, value []byte) error {
 	b, err := g.bucket(request, name)
 	if err != nil {
@@ -154,7 +154,7 @@ func (g *Gateway) GetObjectLockConfiguration(context.Context, string) ([]byte, e
 	return nil, s3err.GetAPIError(s3err.ErrObjectLockConfigurationNotFound)
 }
 
-// page is a listing in the terms of all three lists of S3.
+// page is a listing in a form that suits all three of S3's list operations.
 type page struct {
 	owner    string
 	objects  []social.Object
@@ -163,7 +163,7 @@ type page struct {
 	encoding types.EncodingType
 }
 
-// text returns a string of a listing, which is XML, encoded if the client asked for it.
+// text returns a string for the XML of a listing, encoded if the client requested that.
 func (p page) text(s string) *string {
 	if s == "" {
 		return nil
@@ -174,7 +174,7 @@ func (p page) text(s string) *string {
 	return &s
 }
 
-// always is text for what a listing has even if it is empty.
+// always is like text, for elements that a listing includes even if they are empty.
 func (p page) always(s string) *string { return cmp.Or(p.text(s), &s) }
 
 func (g *Gateway) list(request context.Context, name string, cut objects.Query) (page, error) {
@@ -249,7 +249,7 @@ func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Inp
 		if err != nil {
 			return s3response.ListObjectsV2Result{}, s3err.GetAPIError(s3err.ErrInvalidRequest)
 		}
-		cut.After = strings.TrimSuffix(after, "\xff") // as the tokens of earlier builds may end
+		cut.After = strings.TrimSuffix(after, "\xff") // tokens of earlier builds may have this suffix
 	}
 	p, err := g.list(request, *in.Bucket, cut)
 	more, count := p.next != "", int32(len(p.objects)+len(p.prefixes))
@@ -265,7 +265,7 @@ func (g *Gateway) ListObjectsV2(request context.Context, in *s3.ListObjectsV2Inp
 	return out, err
 }
 
-// escapes turns the encoding of queries into that which all clients decode.
+// escapes converts query escaping to a form that all clients decode.
 var escapes = strings.NewReplacer("%2F", "/", "+", "%20")
 
 // noVersion is the version of every object.

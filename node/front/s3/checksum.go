@@ -20,10 +20,10 @@ import (
 // ChecksumCRC32, and some have ChecksumType.
 const checksumField = "Checksum"
 
-// algorithms are those of which a request may have the checksum.
+// algorithms are the checksum algorithms that a request may use.
 var algorithms = types.ChecksumAlgorithm("").Values()
 
-// given returns the checksum that a request has in its headers or its body, if any.
+// requestChecksum returns the checksum in a request's headers or body, if any.
 func given(in any) (algorithm, sum string) {
 	v := reflect.Indirect(reflect.ValueOf(in))
 	for _, a := range algorithms {
@@ -34,7 +34,7 @@ func given(in any) (algorithm, sum string) {
 	return "", ""
 }
 
-// show sets the fields of a reply, to which out points.
+// setChecksum sets the checksum fields of the reply that out points to.
 func show(out any, c social.Checksum) {
 	if c.Value == "" {
 		return
@@ -53,9 +53,9 @@ func show(out any, c social.Checksum) {
 	}
 }
 
-// summed returns a reader that checks the body of a request against its checksum, if it has one,
-// and a function that returns the checksum when all is read. By default the algorithm is that of
-// S3 itself.
+// checksumReader returns a reader that verifies the body of a request against its checksum, if it
+// has one, and a function that returns the checksum once the body has been read. The default
+// algorithm is the same as in S3.
 func summed(r io.Reader, in any, algorithm string) (io.Reader, func() social.Checksum, error) {
 	whole := string(types.ChecksumTypeFullObject)
 	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // it checks itself
@@ -77,8 +77,8 @@ func summed(r io.Reader, in any, algorithm string) (io.Reader, func() social.Che
 	return checking, func() social.Checksum { return social.Checksum{Algorithm: a, Type: whole, Value: checking.Sum()} }, nil
 }
 
-// together returns the checksum of an object from those of its parts, if they can be combined:
-// of the whole content, or of the checksums of the parts.
+// combineChecksums computes the checksum of an object from those of its parts, if they can be
+// combined. The result covers either the whole content or the checksums of the parts.
 func together(kind string, parts []social.Part) (social.Checksum, error) {
 	first := parts[0].Checksum
 	algorithm := types.ChecksumAlgorithm(first.Algorithm)
@@ -117,8 +117,8 @@ func together(kind string, parts []social.Part) (social.Checksum, error) {
 	return c, nil
 }
 
-// agrees returns an error unless the checksum that a request has of the whole object, if it has
-// one, is c.
+// verifyChecksum returns an error if a request has a checksum of the whole object that differs from
+// c.
 func agrees(in any, c social.Checksum) error {
 	bare, _, _ := strings.Cut(c.Value, "-") // without the number of parts
 	switch algorithm, sum := given(in); {
@@ -131,8 +131,8 @@ func agrees(in any, c social.Checksum) error {
 	return nil
 }
 
-// verifyMD5 checks a short body against Content-MD5 alone. It is for the completion of an upload,
-// whose other checksums are those of the object.
+// verifyMD5 checks a short body against Content-MD5 only. It is for requests that complete an
+// upload, whose other checksums refer to the object.
 func verifyMD5(ctx fiber.Ctx) error {
 	r, err := utils.NewHashReader(bytes.NewReader(ctx.BodyRaw()), ctx.Get("Content-Md5"), utils.HashTypeContentMD5)
 	if err == nil {

@@ -86,7 +86,8 @@ test -z "$(rclone lsd :s3:)"`},
 	}
 }
 
-// A client that waits for 100 Continue, sends a chunked body, or asks from a page in a browser.
+// Covers a client that waits for 100 Continue, a chunked body, and a request from a page in a
+// browser.
 func TestOtherWaysOfHTTPAreAnswered(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("there is no curl here")

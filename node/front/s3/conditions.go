@@ -16,8 +16,8 @@ import (
 	"grapevine/services/social"
 )
 
-// The headers that set conditions. They are read here, since the library drops those that it
-// cannot parse, lists of ETags, and dates in the future.
+// The conditional headers. They are parsed here, since the library drops values that it cannot
+// parse, lists of ETags, and dates in the future.
 const (
 	ifMatch           = "if-match"
 	ifNoneMatch       = "if-none-match"
@@ -27,7 +27,7 @@ const (
 	ifSize            = "x-amz-if-match-size"
 	ifModified        = "x-amz-if-match-last-modified-time"
 	ifInitiated       = "x-amz-if-match-initiated-time"
-	ofSource          = "x-amz-copy-source-" // before the first four
+	ofSource          = "x-amz-copy-source-" // a prefix for the first four
 )
 
 func isCondition(name string) bool {
@@ -40,7 +40,7 @@ var (
 	onSource = []string{ofSource + ifMatch, ofSource + ifNoneMatch, ofSource + ifModifiedSince, ofSource + ifUnmodifiedSince}
 )
 
-// checks has the conditions that each operation checks. It refuses all others.
+// supportedConditions lists the conditions that each operation checks. All others are rejected.
 var checks = map[string][]string{
 	metrics.ActionGetObject: onRead, metrics.ActionHeadObject: onRead, metrics.ActionGetObjectAttributes: onRead,
 	metrics.ActionPutObject: onWrite, metrics.ActionPostObject: onWrite, metrics.ActionCompleteMultipartUpload: onWrite, metrics.ActionDeleteObject: onWrite,
@@ -48,19 +48,19 @@ var checks = map[string][]string{
 	metrics.ActionAbortMultipartUpload: {ifInitiated},
 }
 
-// conditions is what a request requires of an object. Members that are not set require nothing.
+// conditions are a request's preconditions on an object. Fields that are not set require nothing.
 type conditions struct {
 	match, noneMatch                         string
 	modifiedSince, unmodifiedSince, modified time.Time
 	size                                     *int64
 }
 
-// requested returns a header of the request that the library passes to the backend. The values of
-// a repeated header are one list.
+// requestHeader returns a header of the request that the library passes to the backend. The values
+// of a repeated header are joined into one list.
 func requested(request context.Context, name string) string {
 	var values []string
 	for _, v := range request.(*fasthttp.RequestCtx).Request.Header.PeekAll(name) {
-		values = append(values, cmp.Or(string(v), `""`)) // an empty condition is one that fails
+		values = append(values, cmp.Or(string(v), `""`)) // an empty condition fails
 	}
 	return strings.Join(values, ",")
 }
@@ -70,7 +70,7 @@ func conditionsOf(request context.Context, prefix string) (conditions, error) {
 	return parseConditions(prefix, func(name string) string { return requested(request, name) })
 }
 
-// parseConditions returns all the conditions that it can read, and an error if there are others.
+// parseConditions returns all the conditions that it can parse, and an error if there are others.
 func parseConditions(prefix string, get func(name string) string) (c conditions, err error) {
 	c.match, c.noneMatch = get(prefix+ifMatch), get(prefix+ifNoneMatch)
 	for name, to := range map[string]*time.Time{ifModifiedSince: &c.modifiedSince, ifUnmodifiedSince: &c.unmodifiedSince, ifModified: &c.modified} {
@@ -88,7 +88,7 @@ func parseConditions(prefix string, get func(name string) string) (c conditions,
 	return c, err
 }
 
-// parseDate returns the zero time for no text.
+// parseDate returns the zero time for an empty string.
 func parseDate(name, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -101,7 +101,8 @@ func parseDate(name, text string) (time.Time, error) {
 	return time.Time{}, invalid("%s must be a date such as Mon, 02 Jan 2006 15:04:05 GMT.", name)
 }
 
-// listed reports whether a list of ETags has that of an object. Weak ones count only if weak is set.
+// etagListed reports whether a list of ETags contains that of an object. Weak ETags count only if
+// weak is set.
 func listed(list string, o social.Object, weak bool) bool {
 	for etag := range strings.SplitSeq(list, ",") {
 		if etag = strings.TrimSpace(etag); weak {
@@ -114,8 +115,8 @@ func listed(list string, o social.Object, weak bool) bool {
 	return false
 }
 
-// check evaluates the conditions in the order of RFC 9110, 13.2.2. Unchanged says that the failed
-// one is of those that a read answers with 304.
+// check evaluates the conditions in the order of RFC 9110, 13.2.2. Unchanged is set if the failed
+// condition is one that a read answers with 304.
 func (c conditions) check(o social.Object) (unchanged bool, err error) {
 	modified := o.Modified.Truncate(time.Second)
 	switch {
@@ -135,7 +136,7 @@ func (c conditions) check(o social.Object) (unchanged bool, err error) {
 	return false, nil
 }
 
-// toWrite returns the conditions as those of a write or a deletion, nil if there are none.
+// toWrite converts the conditions for a write or a deletion. It returns nil if there are none.
 func (c conditions) toWrite() objects.Condition {
 	if c == (conditions{}) {
 		return nil
@@ -152,7 +153,7 @@ func (c conditions) checkWrite(present *social.Object) (err error) {
 	return err
 }
 
-// writeCondition returns what a request requires of the object that it replaces or deletes.
+// writeCondition returns a request's preconditions on the object that it replaces or deletes.
 func writeCondition(request context.Context) (objects.Condition, error) {
 	c, err := conditionsOf(request, "")
 	return c.toWrite(), err
@@ -160,7 +161,7 @@ func writeCondition(request context.Context) (objects.Condition, error) {
 
 // checkRead evaluates the conditions of a read.
 func checkRead(request context.Context, o social.Object) error {
-	c, _ := conditionsOf(request, "") // RFC 9110: a read ignores a date that is none
+	c, _ := conditionsOf(request, "") // RFC 9110: a read ignores an invalid date
 	unchanged, err := c.check(o)
 	if err != nil {
 		request.(*fasthttp.RequestCtx).Response.Header.Set("ETag", *quoted(o.ETag)) // caches need it in a 304
@@ -171,7 +172,7 @@ func checkRead(request context.Context, o social.Object) error {
 	return err
 }
 
-// rangeHolds reports whether the object is still the one of which a request wants a range.
+// rangeHolds reports whether the object still matches the request's If-Range condition.
 func rangeHolds(request context.Context, o social.Object) bool {
 	validator := requested(request, ifRange)
 	date, err := parseDate(ifRange, validator)

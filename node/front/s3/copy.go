@@ -15,7 +15,7 @@ import (
 	"grapevine/store"
 )
 
-// source returns the object that a request copies and its bucket, if they meet the request's conditions.
+// source returns the source object of a copy and its bucket, if they meet the request's conditions.
 func (g *Gateway) source(request context.Context, copySource string) (social.Bucket, social.Object, error) {
 	name, key, version, err := backend.ParseCopySource(copySource)
 	if err != nil {
@@ -35,7 +35,7 @@ func (g *Gateway) source(request context.Context, copySource string) (social.Buc
 	return b, o, err
 }
 
-// copyAttempts bounds how often a copy begins again because its source was replaced.
+// copyAttempts is the maximum number of attempts at a copy whose source keeps being replaced.
 const copyAttempts = 20
 
 // CopyObject implements backend.Backend.
@@ -92,7 +92,7 @@ func (g *Gateway) copy(request context.Context, in s3response.CopyObjectInput) (
 	}
 	return g.cfg.Objects.Copy(ctx, original, b, o, func(present *social.Object) error {
 		if itself && (present == nil || present.File != original.File) {
-			return objects.ErrNoObject // or a change of metadata would bring back the former content
+			return objects.ErrNoObject // otherwise a metadata change would restore the previous content
 		}
 		return c.checkWrite(present)
 	})

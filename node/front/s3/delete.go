@@ -16,7 +16,7 @@ import (
 	"grapevine/services/objects"
 )
 
-// maxDeleted bounds the keys that one request deletes.
+// maxDeleted is the maximum number of keys that one request deletes.
 const maxDeleted = 1000
 
 // DeleteObject implements backend.Backend.

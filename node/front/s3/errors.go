@@ -14,8 +14,8 @@ import (
 	"grapevine/store"
 )
 
-// answer returns the error of S3 for one of the services. What is unexpected is logged, and its
-// text is kept from clients.
+// s3Error converts a service error to an S3 error. Unexpected errors are logged, and their text is
+// not sent to clients.
 func (g *Gateway) answer(err error, bucket, upload string) error {
 	var known s3err.S3Error
 	switch {
@@ -64,7 +64,7 @@ func (g *Gateway) answer(err error, bucket, upload string) error {
 	return s3err.GetAPIError(s3err.ErrInternalError)
 }
 
-// invalid is the refusal of a value in a request.
+// invalid returns the error for an invalid value in a request.
 func invalid(format string, args ...any) error {
 	return s3err.APIError{Code: "InvalidArgument", Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusBadRequest}
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// feature is a feature of S3 that is not offered. Requests for it are refused: to ignore them
-// would leave data less protected than its owner believes. docs/files.md lists the names.
+// feature is an unsupported feature of S3. Requests for it are rejected: ignoring them would leave
+// data less protected than its owner believes. docs/files.md lists the names.
 type feature struct {
 	name    string
-	parts   string // words in queries, as in route.part
-	headers string // prefixes of the names of headers
+	parts   string // subresources in queries, as in route.part
+	headers string // header name prefixes
 }
 
 var missing = []feature{
@@ -42,10 +42,11 @@ var missing = []feature{
 	{"sessions of directory buckets", "session", ""},
 }
 
-// declined are the values by which a header says that its feature is not wanted.
+// declined are the header values that turn a feature off.
 var declined = []string{"x-amz-object-lock-legal-hold: off", "x-amz-bucket-object-lock-enabled: false", "x-amz-server-side-encryption-bucket-key-enabled: false"}
 
-// notOffered is the refusal of a feature, and of what in the request asks for it.
+// notOffered returns the error for an unsupported feature. By is the part of the request that asks
+// for it.
 func notOffered(feature, by string) error {
 	return s3err.APIError{
 		Code: "NotImplemented", HTTPStatusCode: fiber.StatusNotImplemented,
@@ -53,8 +54,8 @@ func notOffered(feature, by string) error {
 	}
 }
 
-// missingPart returns the refusal of a request about a part of a thing, if that belongs to a
-// feature that is not offered.
+// missingPart returns the error for a request to a subresource, if that belongs to an unsupported
+// feature.
 func missingPart(part string) error {
 	for _, f := range missing {
 		if slices.Contains(strings.Fields(f.parts), part) {
@@ -64,8 +65,8 @@ func missingPart(part string) error {
 	return nil
 }
 
-// onlyOffered refuses a request with a header that asks for a missing feature, or sets a condition
-// that its route does not check.
+// onlyOffered rejects a request with a header that asks for an unsupported feature, or sets a
+// condition that its route does not check.
 func onlyOffered(r route) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		for key, value := range ctx.Request().Header.All() {
@@ -94,13 +95,13 @@ func isOption(name string) bool {
 	return strings.HasPrefix(name, "x-amz-") || isCondition(name) || name == "content-md5"
 }
 
-// queryAsHeaders makes headers of the options in a query, where SDKs put them in presigned URLs.
-// It follows the check of the signature.
+// queryAsHeaders converts the options in a query to headers; SDKs put them there in presigned URLs.
+// It runs after the signature check.
 func queryAsHeaders(ctx fiber.Ctx) error {
 	for key, value := range ctx.Request().URI().QueryArgs().All() {
 		name := strings.ToLower(string(key))
 		if name == "x-amz-sdk-checksum-algorithm" || name == "x-amz-checksum-crc32" && string(value) == "AAAAAA==" {
-			continue // the SDK for JavaScript adds the checksum of no content to URLs that are for any
+			continue // the JavaScript SDK adds the checksum of empty content to URLs that are meant for any content
 		}
 		if isOption(name) {
 			ctx.Request().Header.Set(name, string(value))

@@ -25,12 +25,12 @@ import (
 	"grapevine/services/social"
 )
 
-// maxFields bounds the bytes of a form before its file, and those after it.
+// maxFields is the maximum number of bytes in a form before its file, and also after it.
 const maxFields = 64 << 10
 
-// form is an upload from a browser, read up to its file. The library evaluates the policy. Its
-// own handler has no bound on fields, knows only one kind of signature, lets every form expire
-// after an hour, and takes fields after the file for content.
+// form is an upload from a browser, read up to its file. The library evaluates the policy. Its own
+// handler is not used: it does not limit fields, supports only one kind of signature, expires every
+// form after an hour, and treats fields after the file as content.
 type form struct {
 	bucket string
 	fields map[string]string // by their names in lower case
@@ -38,8 +38,8 @@ type form struct {
 	body   io.LimitedReader
 	parts  *multipart.Reader
 	file   io.Reader
-	size   int64 // read of the file
-	least  int64 // that the policy allows
+	size   int64 // bytes of the file read so far
+	least  int64 // the minimum size that the policy allows
 	ended  error
 }
 
@@ -47,8 +47,8 @@ type formKey struct{}
 
 var errMalformedForm = s3err.GetAPIError(s3err.ErrMalformedPOSTRequest)
 
-// readForm reads the fields of a form and checks its signature and policy. The request then looks
-// like one that puts the object, with the options among the fields as its headers.
+// readForm reads the fields of a form and checks its signature and policy. Afterwards the request
+// looks like a PutObject, with the form's options as its headers.
 func (g *Gateway) readForm(ctx fiber.Ctx) error {
 	boundary := string(ctx.Request().Header.MultipartFormBoundary())
 	if boundary == "" || ctx.Request().BodyStream() == nil {
@@ -161,7 +161,7 @@ func (g *Gateway) verifyForm(ctx fiber.Ctx, f *form) error {
 	if f.policy, err = auth.ParsePOSTPolicyBase64(document); err != nil {
 		return err
 	}
-	for { // the size is not known yet: find the least that is allowed
+	for { // the size is not known yet: find the minimum that is allowed
 		var small s3err.EntityTooSmallError
 		if err := f.allows(f.least); !errors.As(err, &small) {
 			return err
@@ -196,7 +196,8 @@ func (f *form) Read(p []byte) (int, error) {
 	return n, f.ended
 }
 
-// readRest reads the fields after the file, such as a submit button. Options come too late there.
+// readRest reads the fields after the file, such as a submit button. Options there come too late to
+// apply.
 func (f *form) readRest() error {
 	for f.body.N = maxFields; ; {
 		part, err := f.parts.NextRawPart()

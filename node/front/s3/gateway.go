@@ -1,7 +1,7 @@
-// Package s3 serves the object store in the protocol of S3. The library versitygw reads
-// requests, checks signatures and policies, and writes replies; this package says which
-// requests are offered, and answers them from services/objects. The library has state of its own
-// in the process: one gateway a process.
+// Package s3 serves the object store over the S3 protocol. The versitygw library parses requests,
+// checks signatures and policies, and writes replies; this package decides which requests are
+// supported, and serves them from services/objects. The library has global state, so a process can
+// have only one gateway.
 package s3
 
 import (
@@ -25,7 +25,7 @@ import (
 	"grapevine/services/objects"
 )
 
-// Region is the region that clients name, unless they leave it out.
+// Region is the region that clients must specify, if they specify one.
 const Region = "us-east-1"
 
 const (
@@ -33,11 +33,11 @@ const (
 	closeTime = 10 * time.Second
 )
 
-// Config is what the gateway needs.
+// Config configures a Gateway.
 type Config struct {
 	Objects *objects.Service
 	Log     *slog.Logger
-	// MaxConnections bounds the open connections; more have to wait.
+	// MaxConnections is the maximum number of open connections; further ones wait.
 	MaxConnections int
 }
 
@@ -47,7 +47,7 @@ type Gateway struct {
 	cfg  Config
 	root middlewares.RootUserConfig // has no bucket; nobody knows its secret
 	app  *fiber.App
-	ctx  context.Context // of what requests do; a request's own ends before its body is sent
+	ctx  context.Context // for the work of requests; a request's own context ends before its body is sent
 	stop context.CancelFunc
 }
 
@@ -57,7 +57,7 @@ func New(cfg Config) *Gateway {
 	g.ctx, g.stop = context.WithCancel(context.Background())
 	g.app = fiber.New(fiber.Config{
 		StreamRequestBody: true, DisablePreParseMultipartForm: true, ReadBufferSize: maxHeader, IdleTimeout: gateway.IdleTimeout,
-		Immutable:     true, // the names of buckets and objects outlive their requests, in keys of rows
+		Immutable:     true, // bucket and object names outlive their requests, in row keys
 		CaseSensitive: true, StrictRouting: true, ErrorHandler: g.failed,
 	})
 	g.app.Use(recover.New(), wholeBodies, middlewares.DrainRequestBody(), middlewares.RequestIDs(), middlewares.SetDefaultValues(g.root, Region))

@@ -25,7 +25,7 @@ import (
 	"grapevine/store/memdb"
 )
 
-// cluster starts five nodes in memory, so that two have no copy of any one row.
+// cluster starts five nodes in memory, so that for any row, two nodes have no copy.
 func cluster(t *testing.T, options simnet.Options) (nodes []*node.Node) {
 	t.Helper()
 	network := simnet.New(options)
@@ -84,10 +84,10 @@ func signUp(t *testing.T, n *node.Node, name string) (id string, key social.Acce
 	return user.ID, key
 }
 
-// stand is a gateway on a node that has no copy of the rows of its first account. The library allows
-// one gateway at a time in a process, so tests that have one are not parallel.
+// testGateway is a gateway on a node that has no copy of the rows of its first account. The library
+// allows one gateway at a time in a process, so tests that use one are not parallel.
 type stand struct {
-	env []string // of programs
+	env []string // for child processes
 }
 
 func newStand(t *testing.T) *stand {
@@ -119,7 +119,7 @@ func newStand(t *testing.T) *stand {
 	}}
 }
 
-// run runs a program with the keys in its environment, as all clients of S3 take them.
+// run runs a program with the keys in its environment, where all S3 clients look for them.
 func (s *stand) run(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, args...)

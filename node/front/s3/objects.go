@@ -27,7 +27,7 @@ import (
 	"grapevine/store"
 )
 
-// maxObject bounds the bytes of one request; larger objects arrive in parts.
+// maxObject is the maximum size of one request in bytes; larger objects are uploaded in parts.
 const maxObject = 5 << 30
 
 // object returns an object and its bucket.
@@ -47,13 +47,13 @@ func (g *Gateway) object(request context.Context, name, key, version string) (so
 	ctx, cancel := g.begin()
 	defer cancel()
 	o, err := g.cfg.Objects.Get(ctx, b, key)
-	if err == nil && read.public && !o.Public { // it has replaced the one that anyone might read
+	if err == nil && read.public && !o.Public { // the public object was replaced meanwhile
 		return b, social.Object{}, s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
 	return b, o, g.answer(err, name, "")
 }
 
-// onlyVersion refuses all versions but the one that every object has.
+// onlyVersion rejects every version except the single one that each object has.
 func onlyVersion(key, version string) error {
 	if version != "" && version != noVersion {
 		return s3err.GetNoSuchVersionErr(key, version)
@@ -61,7 +61,7 @@ func onlyVersion(key, version string) error {
 	return nil
 }
 
-// The headers that readers of an object get as its writer set them.
+// The headers that are stored with an object and returned to its readers.
 const (
 	contentType        = "Content-Type"
 	contentEncoding    = "Content-Encoding"
@@ -72,12 +72,12 @@ const (
 	redirect           = "X-Amz-Website-Redirect-Location"
 )
 
-// headers returns those that are set.
+// headers returns the headers that are set.
 func headers(of map[string]*string) map[string]string {
 	set := map[string]string{}
 	for name, v := range of {
 		text := value(v)
-		if name == contentEncoding { // aws-chunked was how the request came, and readers could not decode it
+		if name == contentEncoding { // aws-chunked applies only to the upload, and readers could not decode it
 			codings := slices.DeleteFunc(strings.Split(text, ","), func(c string) bool { return strings.TrimSpace(c) == "aws-chunked" })
 			text = strings.TrimSpace(strings.Join(codings, ","))
 		}
@@ -167,7 +167,7 @@ func (g *Gateway) GetObject(request context.Context, in *s3.GetObjectInput) (*s3
 	}
 }
 
-// replaced reports whether there is another object by now.
+// replaced reports whether the object has been replaced meanwhile.
 func (g *Gateway) replaced(request context.Context, in *s3.GetObjectInput, o social.Object) bool {
 	_, now, err := g.object(request, *in.Bucket, *in.Key, "")
 	return err == nil && now.File != o.File
@@ -180,15 +180,15 @@ type payload struct {
 	length int64
 }
 
-// WriteTo implements io.WriterTo, which the HTTP server prefers: writes are fewer and larger. What w
-// would read from files goes through its small buffer.
+// WriteTo implements io.WriterTo, which the HTTP server prefers: writes are fewer and larger. It
+// hides the ReadFrom method of w, which would copy files through a small buffer.
 func (p payload) WriteTo(w io.Writer) (int64, error) {
 	return p.file.Send(struct{ io.Writer }{w}, p.length)
 }
 
 func (p payload) Close() error { return p.file.Close() }
 
-// described is an object, or a range of it, before its content is opened.
+// objectInfo describes an object, or a range of it, before its content is opened.
 type described struct {
 	s3.GetObjectOutput
 	object social.Object
@@ -233,7 +233,7 @@ func (g *Gateway) describe(request context.Context, in *s3.GetObjectInput) (desc
 	return d, nil
 }
 
-// extent returns which bytes of an object a request is for, and whether it is for a part.
+// extent returns the requested byte range of an object, and whether only a part is requested.
 func extent(o social.Object, in *s3.GetObjectInput) (from, length int64, part bool, err error) {
 	if in.PartNumber == nil {
 		return backend.ParseObjectRange(o.Size, value(in.Range))

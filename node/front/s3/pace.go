@@ -9,11 +9,11 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// stallTime is how long a client may send or take nothing while it is its turn.
+// stallTime is how long a client may go without sending or reading while the server waits for it.
 const stallTime = time.Minute
 
-// paced closes connections whose clients stall, since the HTTP server bounds only the time of
-// whole requests, which may be gigabytes long.
+// paced closes connections whose clients stall. The HTTP server has timeouts only for whole
+// requests, which may be gigabytes long.
 type paced struct{ net.Listener }
 
 // Accept implements net.Listener.
@@ -27,12 +27,12 @@ func (l paced) Accept() (net.Conn, error) {
 
 type pacedConn struct {
 	net.Conn
-	until atomic.Int64 // the earlier end that the server has set for reads, in nanoseconds; 0 for none
-	busy  atomic.Bool  // what is read is the body of a request
+	until atomic.Int64 // the earlier read deadline that the server has set, in nanoseconds; 0 for none
+	busy  atomic.Bool  // a request body is being read
 }
 
-// wholeBodies makes it an error if a connection ends within a body. The HTTP server would take that
-// for the end of the body, and half an upload would become an object.
+// rejectTruncatedBodies makes it an error if a connection ends within a body. The HTTP server would
+// treat that as the end of the body, and half an upload would become an object.
 func wholeBodies(ctx fiber.Ctx) error {
 	c := ctx.RequestCtx().Conn().(*pacedConn)
 	c.busy.Store(true)

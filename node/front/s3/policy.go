@@ -14,8 +14,8 @@ import (
 	"grapevine/services/platform/schema"
 )
 
-// What the statements of a policy may have. The library would accept more and ignore it, so that a
-// statement could allow more, or deny less, than it says.
+// The elements that policy statements may have. The library would accept others and ignore them, so
+// that a statement could allow more, or deny less, than it says.
 var (
 	statementMembers = []string{"Sid", "Effect", "Principal", "Action", "Resource", "Condition"}
 	conditionKeys    = []string{
@@ -24,14 +24,14 @@ var (
 	}
 )
 
-// policy is a bucket policy, as far as this package looks into it.
+// policy is the part of a bucket policy that this package inspects.
 type policy struct {
 	Version   string `json:",omitempty"`
 	Statement []map[string]json.RawMessage
 }
 
-// checkPolicy refuses a policy with an element that would have no effect, by its name. What else
-// is wrong, the library finds.
+// checkPolicy rejects a policy with an element that would have no effect, and names the element.
+// The library finds all other errors.
 func checkPolicy(document []byte) error {
 	var p policy
 	_ = json.Unmarshal(document, &p)
@@ -67,8 +67,8 @@ func malformedPolicy(what string, offered []string) error {
 	}
 }
 
-// GetBucketPolicy implements backend.Backend. When the library asks in order to decide on a read of
-// what is public, the ACL is added as a statement. So a Deny still wins, as in S3.
+// GetBucketPolicy implements backend.Backend. When the library calls it to authorize a read of
+// something public, the ACL is added as a statement. So a Deny still wins, as in S3.
 func (g *Gateway) GetBucketPolicy(request context.Context, name string) ([]byte, error) {
 	b, err := g.bucket(request, name)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 // errChanged is how a condition of the tests refuses a write.
 var errChanged = social.Errorf(social.Conflict, "the object has changed")
 
-// In each round all nodes at once put, copy over or delete an object, on condition that it is still
-// the one that they saw.
+// In each round, all nodes concurrently put, copy over or delete an object, on condition that it is
+// still the one that they saw.
 func TestOfConditionalChangesThroughDifferentNodesOneSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := cluster(t, simnet.Options{Seed: 1, MinDelay: 100 * time.Microsecond, MaxDelay: 20 * time.Millisecond})

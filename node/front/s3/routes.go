@@ -15,7 +15,7 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// level is what a request is about.
+// level is the kind of resource that a request targets.
 type level uint8
 
 const (
@@ -24,22 +24,22 @@ const (
 	object
 )
 
-// body is what a request may carry.
+// body is the kind of body that a request may have.
 type body uint8
 
 const (
 	short   body = iota // at most maxShort bytes
-	checked             // the same, but not without a checksum
+	checked             // like short, but a checksum is required
 	content             // of any size
 )
 
 const maxShort = 4 << 20
 
-// route is a request that is offered.
+// route is a supported request.
 type route struct {
 	method string
 	at     level
-	part   string // of the thing, as named in the query, such as policy; "" for the thing itself
+	part   string // the subresource in the query, such as policy; "" for the resource itself
 	copies bool   // it has the header X-Amz-Copy-Source
 	do     controllers.Controller
 	name   string // in the library
@@ -98,13 +98,13 @@ func (g *Gateway) offered(c controllers.S3ApiController) []route {
 	}
 }
 
-// target returns the bucket and the key that a request is about.
+// target returns the bucket and the key that a request targets.
 func target(ctx fiber.Ctx) (name, key string) {
 	name, key, _ = strings.Cut(strings.TrimPrefix(ctx.Path(), "/"), "/")
 	return name, key
 }
 
-// copySource returns what a request copies, as its query or its headers name it; "" if nothing.
+// copySource returns the copy source in a request's query or headers, or "" if there is none.
 func copySource(ctx fiber.Ctx) string {
 	const name = "X-Amz-Copy-Source"
 	source := ctx.Get(name)
@@ -127,8 +127,8 @@ func (g *Gateway) router() fiber.Handler {
 		at           level
 		copies       bool
 	}
-	// Parts are the words in queries that make a request one about a part of a thing. Those of
-	// missing features must not be taken for requests about the thing itself, so they come first.
+	// Parts are the query parameters that select a subresource. Those of unsupported features must
+	// not be mistaken for requests for the resource itself, so they come first.
 	var parts []string
 	for _, f := range missing {
 		parts = append(parts, strings.Fields(f.parts)...)
@@ -169,11 +169,11 @@ func (g *Gateway) router() fiber.Handler {
 	}
 }
 
-// handler returns what answers the requests of a route.
+// handler returns the handler of a route.
 func (g *Gateway) handler(r route) fiber.Handler {
 	stream, form := r.body == content, r.name == metrics.ActionPostObject
 	steps := []fiber.Handler{bounded(stream), noteRead(r)}
-	if r.at != service { // first, so that pages can read refusals too
+	if r.at != service { // first, so that pages can read error replies too
 		steps = append(steps, middlewares.ApplyBucketCORS(g, middlewares.BucketFromPath, ""))
 	}
 	if form {
@@ -214,7 +214,7 @@ func unless(mark utils.ContextKey, step fiber.Handler) fiber.Handler {
 	}
 }
 
-// bounded refuses long bodies where the library would read them into memory.
+// limitBody rejects long bodies where the library would read them into memory.
 func bounded(stream bool) fiber.Handler {
 	return func(ctx fiber.Ctx) error {
 		length := int64(ctx.Request().Header.ContentLength())

@@ -17,7 +17,7 @@ import (
 	"grapevine/store"
 )
 
-// upload returns an upload in parts, and its bucket.
+// upload returns a multipart upload and its bucket.
 func (g *Gateway) upload(request context.Context, name, key, id string) (social.Bucket, social.Upload, error) {
 	b, err := g.bucket(request, name)
 	if err != nil {

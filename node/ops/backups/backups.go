@@ -1,5 +1,5 @@
-// Package backups backs up the cluster at regular times. Every node runs a Worker, and the
-// first of those that can does the work, so that there is one backup each time. Two at once,
+// Package backups takes scheduled backups of the cluster. Every node runs a Worker, and the first
+// one that is able to takes the backup, so that there is one per interval. Two concurrent backups,
 // as on both sides of a network split, do no harm.
 package backups
 
@@ -21,11 +21,11 @@ import (
 	"grapevine/store/archive"
 )
 
-// Config says what a Worker does. All fields are required.
+// Config configures a Worker. All fields are required.
 type Config struct {
 	Depot archive.Depot
-	Place string        // what people call the depot
-	Every time.Duration // from the beginning of one backup to that of the next
+	Place string        // the storage location, for messages
+	Every time.Duration // from the start of one backup to the start of the next
 	Keep  int           // the newest backups to keep; 0 keeps all
 
 	// Take writes a backup of the whole cluster.
@@ -43,12 +43,12 @@ type Config struct {
 }
 
 const (
-	// protoBackups asks a node whether it takes the backups of a cluster: a question -> an
-	// answer, both in JSON.
+	// protoBackups asks a node whether it takes the backups of a cluster. The request is a question
+	// and the reply an answer, both in JSON.
 	protoBackups = "node/backups"
 	askTimeout   = 5 * time.Second
-	// lookEvery is the longest pause between two looks at whose turn it is, and the
-	// shortest after a failure.
+	// checkInterval is the maximum delay between two checks of which node takes the backup, and the
+	// minimum delay after a failure.
 	lookEvery = time.Minute
 	maxPause  = time.Hour // between two attempts
 	soon      = time.Second
@@ -59,26 +59,26 @@ type question struct {
 }
 
 type answer struct {
-	Takes bool `json:"takes"` // it is able to, and did not fail the last time
+	Takes bool `json:"takes"` // it is able to, and its last attempt did not fail
 	Busy  bool `json:"busy"`  // it is taking one
 }
 
-// Worker takes the backups that are this node's to take. Use New.
+// Worker takes the backups that this node is responsible for. Use New.
 type Worker struct {
 	cfg   Config
-	retry time.Time // after a failure: not before this
+	retry time.Time // earliest time to retry after a failure
 
 	mu       sync.Mutex
 	busy     bool
 	idle     bool      // another node takes the backups
 	last     time.Time // when the newest known backup began
-	size     int64     // of the last backup of this node, in bytes
-	failed   error     // why the last attempt did, nil if it did not
-	failures int       // in succession
+	size     int64     // of this node's last backup, in bytes
+	failed   error     // the error of the last attempt, or nil
+	failures int       // consecutive
 	total    int       // failures since the start
 }
 
-// New returns a worker, and answers other nodes from now on. Run it.
+// New returns a worker that already responds to other nodes. Call Run to start taking backups.
 func New(cfg Config) *Worker {
 	w := &Worker{cfg: cfg}
 	cfg.Transport.Handle(protoBackups, w.answer)
@@ -110,9 +110,9 @@ func (w *Worker) Run(ctx context.Context) {
 	}
 }
 
-// turn takes a backup if one is due and this node is the one to take it. It returns the
-// time to the next turn. While it rests from a failure it still looks whether another node has
-// taken one.
+// step takes a backup if one is due and this node is responsible for it. It returns the delay until
+// the next step. While it backs off after a failure, it still checks whether another node has taken
+// a backup.
 func (w *Worker) turn(ctx context.Context) time.Duration {
 	wait, err := w.due(ctx)
 	switch {
@@ -140,7 +140,7 @@ func (w *Worker) turn(ctx context.Context) time.Duration {
 	return 0
 }
 
-// note remembers how an attempt ended, and returns the pause after a failure.
+// recordResult records the result of an attempt, and returns the back-off delay after a failure.
 func (w *Worker) note(err error) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,8 +154,8 @@ func (w *Worker) note(err error) time.Duration {
 	return min(lookEvery<<min(w.failures-1, 10), maxPause, w.cfg.Every)
 }
 
-// due returns the time until the next backup; 0 means that it is due. One of the future,
-// by a clock that was wrong, does not count.
+// due returns the time until the next backup; 0 means that it is due. Backups dated in the future
+// by a wrong clock are ignored.
 func (w *Worker) due(ctx context.Context) (time.Duration, error) {
 	now := w.cfg.Now()
 	until := func(last time.Time) time.Duration {
@@ -185,8 +185,8 @@ func (w *Worker) due(ctx context.Context) (time.Duration, error) {
 	return 0, nil
 }
 
-// taken reports whether another node takes the next backup: one that is at it already, or
-// the first by id that can.
+// anotherNodeTakes reports whether another node takes the next backup: one that has already
+// started, or the first by id that is able to.
 func (w *Worker) taken(ctx context.Context) bool {
 	request, _ := json.Marshal(question{w.cfg.Cluster()}) // cannot fail
 	self := w.cfg.Transport.Self()
@@ -238,7 +238,7 @@ func (w *Worker) take(ctx context.Context) error {
 		return err
 	}
 	if err := w.verify(ctx, name, written); err != nil {
-		if errors.Is(err, archive.ErrDamaged) { // or its name would count as a backup, and push out good ones
+		if errors.Is(err, archive.ErrDamaged) { // otherwise it would count as a backup, and displace good ones
 			err = errors.Join(err, w.cfg.Depot.Remove(ctx, name))
 		}
 		return fmt.Errorf("reading %s back: %w", name, err)
@@ -259,7 +259,7 @@ func (w *Worker) setBusy(busy bool) {
 	w.busy = busy
 }
 
-// verify reads a backup, which must be the one that was written.
+// verify reads a backup back and checks that it matches what was written.
 func (w *Worker) verify(ctx context.Context, name string, written archive.Summary) error {
 	f, err := w.cfg.Depot.Open(ctx, name)
 	if err != nil {
@@ -273,8 +273,8 @@ func (w *Worker) verify(ctx context.Context, name string, written archive.Summar
 	return err
 }
 
-// prune removes all but the newest backups. Those of the future are of a clock that was wrong,
-// and go first: else they would outlast all that are taken until then.
+// prune removes all but the newest backups. Those dated in the future by a wrong clock are removed
+// first, since they would otherwise outlast every backup taken before that date.
 func (w *Worker) prune(ctx context.Context) error {
 	all, err := w.kept(ctx)
 	if err != nil || w.cfg.Keep == 0 {
@@ -292,7 +292,7 @@ func (w *Worker) prune(ctx context.Context) error {
 	return nil
 }
 
-// kept returns the backups that workers of this cluster have written, the newest last.
+// list returns the backups that workers of this cluster have written, the newest last.
 func (w *Worker) kept(ctx context.Context) (all []backup, err error) {
 	names, err := w.cfg.Depot.List(ctx, prefix(w.cfg.Cluster()))
 	for _, name := range names {

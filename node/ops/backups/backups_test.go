@@ -87,7 +87,7 @@ func (c *cluster) create(names ...string) {
 	}
 }
 
-// after waits, and then checks which files there are.
+// after waits, and then checks which files exist.
 func (c *cluster) after(wait time.Duration, want ...string) {
 	c.Helper()
 	time.Sleep(wait)
@@ -136,7 +136,7 @@ func TestOnlyOldBackupsOfThisClusterAndUnfinishedOnesOfThisNodeAreRemoved(t *tes
 	})
 }
 
-// truncating is a depot that loses the end of every file.
+// truncating is backup storage that loses the end of every file.
 type truncating struct{ archive.Depot }
 
 func (d truncating) Open(ctx context.Context, name string) (io.ReadCloser, error) {

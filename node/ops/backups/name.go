@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// backup is what the name of a backup says. The names of a cluster sort by time, and those
-// of two nodes differ:
+// backup is the parsed name of a backup. A cluster's backup names sort by time, and differ between
+// nodes:
 //
 //	grapevine-CLUSTER-20261222T030000Z-NODE.gvb
 type backup struct {
@@ -25,7 +25,7 @@ func (b backup) name(cluster string) string {
 	return prefix(cluster) + b.taken.UTC().Format(stamp) + "-" + b.node + suffix
 }
 
-// parse reads a name. It refuses all but those that name returns.
+// parse parses a backup name. It only accepts names that the name method produces.
 func parse(name, cluster string) (backup, bool) {
 	rest, ok := strings.CutPrefix(strings.TrimSuffix(name, suffix), prefix(cluster))
 	at, node, _ := strings.Cut(rest, "-")

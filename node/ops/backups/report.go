@@ -8,9 +8,9 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// Problems returns what is wrong with the backups: none could be made yet, or the newest is
-// older than two intervals. Only nodes that are to take them report it. Why is in the log,
-// which anybody may not read.
+// Problems reports that no backup has succeeded yet, or that the newest is older than two
+// intervals. Only nodes that are responsible for backups report this. The cause is only logged,
+// because health problems are public.
 func (w *Worker) Problems() []apitypes.HealthProblem {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -30,7 +30,7 @@ func (w *Worker) Problems() []apitypes.HealthProblem {
 	}}
 }
 
-// metrics exports what the worker knows of the backups.
+// metrics exports the worker's backup state.
 type metrics struct{ w *Worker }
 
 var (

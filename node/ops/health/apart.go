@@ -8,13 +8,14 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// Broken links between nodes that answer here are one problem of the cluster if it falls
-// apart into sides, and otherwise one problem for each pair of nodes.
+// Broken links between responding nodes are reported as one problem if they split the cluster into
+// sides, and otherwise as one problem per pair of nodes.
 
-// mend is the advice for these problems.
+// linkAdvice is the advice for these problems.
 const mend = "check the network between their --p2p and --gossip addresses (TCP, and UDP for gossip), and that --advertise is a host that the others can reach"
 
-// apart returns findings for nodes that answer here but cannot reach each other.
+// brokenLinks returns findings for nodes that respond to the queried node but cannot reach each
+// other.
 func (s Reports) apart() (found []apitypes.Finding) {
 	if sides := s.sides(); len(sides) > 1 {
 		var names []string
@@ -37,14 +38,15 @@ func (s Reports) apart() (found []apitypes.Finding) {
 	return found
 }
 
-// misses reports whether one node cannot reach another, although both answer here.
+// cannotReach reports whether one node cannot reach another, although both respond to the queried
+// node.
 func (s Reports) misses(from, to View) bool {
 	return from.Err == nil && to.Err == nil && slices.ContainsFunc(from.Sees, func(c Contact) bool {
 		return c.ID == to.Member.ID && (!c.Alive || !c.Reachable)
 	})
 }
 
-// Apart reports whether the link between two nodes is broken in at least one direction.
+// LinkBroken reports whether the link between two nodes is broken in at least one direction.
 func (s Reports) Apart(a, b string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return v.Member.ID == a && slices.ContainsFunc(s.Nodes, func(w View) bool {
@@ -53,7 +55,7 @@ func (s Reports) Apart(a, b string) bool {
 	})
 }
 
-// parted describes the broken link between two nodes, and returns "" if there is none.
+// describeLink describes the broken link between two nodes, or returns "" if the link works.
 func (s Reports) parted(a, b View) string {
 	switch there, back := s.misses(a, b), s.misses(b, a); {
 	case there && back:
@@ -66,7 +68,7 @@ func (s Reports) parted(a, b View) string {
 	return ""
 }
 
-// sides groups the members that answer here into connected components.
+// sides groups the responding members into connected components.
 func (s Reports) sides() (sides [][]string) {
 	var left []View
 	for _, v := range s.Nodes {
@@ -95,8 +97,8 @@ func (s Reports) sides() (sides [][]string) {
 	return sides
 }
 
-// takenForDown returns the complaints of nodes about others that answer here but that
-// they cannot reach.
+// falseDownReports returns the problems that nodes report about peers that respond to the queried
+// node but that they cannot reach.
 func (s Reports) takenForDown(by, of []View) (out []string) {
 	for _, v := range by {
 		for _, p := range v.Health.Problems {

@@ -10,8 +10,8 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// foreigners finds nodes that have the same secret but created or joined another cluster.
-// --join does not move them to this one. The smaller of two clusters is the mistake.
+// foreignNodes finds nodes that have the same secret but created or joined another cluster. --join
+// does not move them to this one. The smaller of two clusters is assumed to be the wrong one.
 func (s Reports) foreigners() (found []apitypes.Finding) {
 	here := 0
 	others := map[string][]View{}
@@ -43,7 +43,7 @@ func (s Reports) foreigners() (found []apitypes.Finding) {
 	return found
 }
 
-// address returns the address at which others join the asked node.
+// address returns the address at which others join the queried node.
 func (s Reports) address() string {
 	for _, v := range s.Nodes {
 		if v.Member.Self && v.Member.Gossip != "" {
@@ -53,7 +53,7 @@ func (s Reports) address() string {
 	return "HOST:PORT"
 }
 
-// divided finds nodes with different views of the ring.
+// ringMismatch finds nodes with different views of the ring.
 func (s Reports) divided() []apitypes.Finding {
 	sides := map[string][]string{}
 	for _, v := range s.Nodes {
@@ -108,7 +108,7 @@ func (s Reports) complaints() (found []apitypes.Finding) {
 	return found
 }
 
-// thin finds the partitions that have fewer complete copies than they should.
+// underReplicated finds the partitions that have fewer complete copies than they should.
 func (s Reports) thin() (found []apitypes.Finding) {
 	want := min(s.Ring.Copies, s.active())
 	silent := s.silentNodes()
@@ -138,7 +138,7 @@ func (s Reports) thin() (found []apitypes.Finding) {
 	return found
 }
 
-// whole counts the owners with a complete copy of a partition, as judged by Holds.
+// completeCopies counts the owners with a complete copy of a partition, according to Holds.
 func (s Reports) whole(partition int) (n int) {
 	for _, owner := range s.Owners[partition] {
 		if s.Holds(owner, partition) {

@@ -1,5 +1,5 @@
-// Package health judges the health of a cluster from the reports of its nodes. It does
-// no I/O, so the console and `grapevine status` state the same problem in the same words.
+// Package health evaluates the health of a cluster from the reports of its nodes. It does no I/O,
+// so the console and `grapevine status` can share it and describe a problem in the same words.
 package health
 
 import (
@@ -15,15 +15,15 @@ import (
 
 // Reports holds the reports of all nodes from about the same time.
 type Reports struct {
-	Ring   apitypes.Ring // as the asked node sees it
-	Owners [][]string    // of each partition, the first owner first, as the asked node sees them
+	Ring   apitypes.Ring // as the queried node sees it
+	Owners [][]string    // of each partition, the first owner first, as the queried node sees them
 	Nodes  []View        // by id
 }
 
-// View is what is known of one node: how the asked node sees it and, if it answers, how
-// it sees itself and the others.
+// View is what is known about one node: how the queried node sees it and, if it responds, how it
+// sees itself and the others.
 type View struct {
-	Member apitypes.Member // as the asked node sees it
+	Member apitypes.Member // as the queried node sees it
 	// Err is the reason why the node does not answer, worded as the end of a sentence
 	// that begins with the node's name; nil if it answers.
 	Err error
@@ -40,7 +40,7 @@ type View struct {
 // Contact is how one node sees another member of the ring.
 type Contact = apitypes.Contact
 
-// ViewOf returns what a node's report tells of its health.
+// ViewOf extracts the health information from a node's report.
 func ViewOf(r apitypes.NodeReport) View {
 	v := View{Member: r.Member, Sees: r.Sees}
 	if r.Health == nil {
@@ -66,7 +66,7 @@ func Contacts(members []apitypes.Member) []Contact {
 // Gone is the ring state of a node that has left or was forgotten.
 const Gone = "gone"
 
-// Counts reports whether a node is a member of the ring, so that its absence matters.
+// InRing reports whether a node is a member of the ring, so that its absence matters.
 func Counts(m apitypes.Member) bool { return m.RingState != Gone && m.RingState != "" }
 
 // Of returns the health of a cluster. Its lists are never nil.
@@ -127,8 +127,8 @@ func short(v View) string { return shortID(v.Member.ID) }
 
 func shortID(id string) string { return id[max(0, len(id)-8):] }
 
-// Alive reports whether a node answers here, or at least one other node considers it
-// alive.
+// Alive reports whether a node responds to the queried node, or at least one other node considers
+// it alive.
 func (s Reports) Alive(id string) bool {
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
 		return v.Err == nil && v.Member.ID == id ||

@@ -33,7 +33,7 @@ func cluster(n int) Reports {
 	return s
 }
 
-// silence makes a node answer nobody, so that the others consider it down.
+// silence makes a node unresponsive, so that the others consider it down.
 func (s Reports) silence(node int) {
 	s.Nodes[node] = View{Member: s.Nodes[node].Member, Err: errors.New("refused")}
 	s.bury(node)
@@ -308,15 +308,15 @@ func TestTheNextNodeIsSafeToRestartWhenEveryNodeSaysSo(t *testing.T) {
 	t.Parallel()
 	for want, harm := range map[string]func(*Reports){
 		"node node-x is down": func(s *Reports) {
-			for i := range 2 { // two that say the same are one reason
+			for i := range 2 { // two identical reports count as one reason
 				s.Nodes[i].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-x is down"}}
 			}
 		},
-		"node node-c is down": func(s *Reports) { // found here and by node-a: one reason
+		"node node-c is down": func(s *Reports) { // found by the queried node and by node-a: one reason
 			s.silence(2)
 			s.Nodes[0].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-c is down"}}
 		},
-		"node node-a cannot reach node node-c": func(s *Reports) { // node-c answers here
+		"node node-a cannot reach node node-c": func(s *Reports) { // node-c responds to the queried node
 			s.Nodes[0].Sees[1].Alive = false
 			s.Nodes[0].Health.Readiness = client.Readiness{Ready: true, WhyNot: []string{"node node-c is down"}}
 		},

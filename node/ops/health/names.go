@@ -8,9 +8,8 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// Names puts what people call the nodes in the place of their short ids. Nodes report one
-// another by short ids, which are the same everywhere; so this is the last step before
-// people read a text.
+// Names replaces short node ids with node names. Nodes refer to one another by short ids, which are
+// the same everywhere, so this is the last step before a text is displayed.
 type Names struct {
 	called, places map[string]string // by short id
 	ids            *regexp.Regexp    // nil without nodes
@@ -34,11 +33,11 @@ func NamesOf(members []apitypes.Member) Names {
 	return n
 }
 
-// In returns a text with names. Each node's first mention outside of a command also has
+// In replaces the ids in a text with names. Each node's first mention outside a command also gets
 // its address.
 func (n Names) In(text string) string { return n.replace(text, n.places) }
 
-// Short returns a text with names alone.
+// Short replaces the ids in a text with names, without addresses.
 func (n Names) Short(text string) string { return n.replace(text, nil) }
 
 func (n Names) replace(text string, places map[string]string) string {
@@ -58,7 +57,7 @@ func (n Names) replace(text string, places map[string]string) string {
 	})
 }
 
-// call puts names into the findings.
+// applyNames replaces the ids in the findings with names.
 func (s Reports) call(v *apitypes.ClusterHealth) {
 	members := make([]apitypes.Member, len(s.Nodes))
 	for i, n := range s.Nodes {

@@ -35,7 +35,7 @@ func (v View) underWay() (out []string) {
 			from[shortID(t.From)] = true
 		}
 		amount := ""
-		if bytes > 0 { // told to operators alone
+		if bytes > 0 { // only reported to operators
 			amount = ", " + Size(bytes) + " so far"
 		}
 		say("copies %s from %s%s", Count(n, "partition"), strings.Join(slices.Sorted(maps.Keys(from)), ", "), amount)
@@ -70,7 +70,7 @@ func (s Reports) unstable() (out []string) {
 		Count(int(log), "log entry"), Count(int(marks), "tombstone"), strings.Join(slices.Sorted(maps.Keys(dead)), ", "))}
 }
 
-// unspared returns the reasons why no node may be restarted now; none if one may.
+// restartBlockers returns the reasons why no node may be restarted now, or none if one may.
 func (s Reports) unspared() []string {
 	why := map[string]bool{}
 	if s.Ring.Partitions == 0 {
@@ -97,8 +97,8 @@ func (s Reports) unspared() []string {
 	return append([]string{}, slices.Sorted(maps.Keys(why))...)
 }
 
-// missed corrects a reason for which node by holds back the next restart: if the node that
-// by takes to be down answers here, the reason is that by does not reach it.
+// correctReason corrects a reason that node by gives for delaying the next restart. If the node
+// that it considers down responds to the queried node, the real reason is a broken link.
 func (s Reports) missed(by View, reason string) string {
 	for _, v := range s.Nodes {
 		if reason == "node "+short(v)+" is down" && s.misses(by, v) {

@@ -11,8 +11,9 @@ import (
 // Nodes that do not answer are one problem. Its consequences, such as complaints of other
 // nodes and missing copies, are listed under it.
 
-// silent finds the nodes that do not answer. If they are the greater part, the asked node
-// suspects itself; if they are half of all, nobody can know which half is cut off.
+// silent finds the nodes that do not respond. If they are the majority, the queried node is
+// probably cut off itself; if they are exactly half, it is impossible to tell which half is cut
+// off.
 func (s Reports) silent() []apitypes.Finding {
 	members := 0
 	var asked *View
@@ -50,8 +51,8 @@ func (s Reports) silent() []apitypes.Finding {
 	return []apitypes.Finding{f}
 }
 
-// moved returns what to do about nodes that the asked one has not met since it started:
-// all may run, and not know one another's new addresses.
+// movedAdvice returns advice for nodes that the queried node has not seen since it started: they
+// may all be running without knowing one another's new addresses.
 func (s Reports) moved(silent []View) string {
 	if !slices.ContainsFunc(silent, func(v View) bool { return v.Member.Gossip == "" }) || s.address() == "HOST:PORT" {
 		return ""
@@ -69,8 +70,8 @@ func (s Reports) silentNodes() (out []View) {
 	return out
 }
 
-// silentOnes returns a finding for all nodes that are down, and one for each that others
-// reach although it does not answer here.
+// silentFindings returns one finding for all nodes that are down, and one for each node that others
+// can reach although the queried node cannot.
 func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
 	var down []View
 	for _, v := range silent {
@@ -104,7 +105,7 @@ func (s Reports) silentOnes(silent []View) (found []apitypes.Finding) {
 	return append([]apitypes.Finding{f}, found...)
 }
 
-// follows returns the consequences of the absence of nodes.
+// consequences returns the consequences of the absence of nodes.
 func (s Reports) follows(silent []View) []string {
 	out := s.saidOf(silent)
 	if lost := s.lost(silent); lost != "" {
@@ -131,8 +132,8 @@ func Down(short string, why ...string) string { return downPrefix(short) + strin
 
 func downPrefix(short string) string { return "node " + short + " is down: " }
 
-// explained reports whether a node's complaint about another is covered by a finding: the
-// other does not answer here either, or the link between them is broken.
+// explained reports whether a node's complaint about another is covered by a finding: the other
+// does not respond to the queried node either, or the link between them is broken.
 func (s Reports) explained(by View, p apitypes.HealthProblem) bool {
 	unserved := strings.HasPrefix(p.What, unservedPrefix)
 	return slices.ContainsFunc(s.Nodes, func(v View) bool {
@@ -140,7 +141,8 @@ func (s Reports) explained(by View, p apitypes.HealthProblem) bool {
 	})
 }
 
-// HoldsUp is the reason in Down why a node cannot leave the ring.
+// BlocksLeave is the reason passed to Down when a node that is down prevents another from leaving
+// the ring.
 const HoldsUp = "a leaving node is waiting to hand data over to it"
 
 // Unserved returns the text of the health problem that a node reports if it reaches no
@@ -151,8 +153,8 @@ func Unserved(partitions int) string {
 
 const unservedPrefix = "no owner of "
 
-// saidOf returns the complaints of other nodes about silent ones, with the nodes that make
-// them.
+// complaintsAbout returns the complaints of other nodes about silent ones, with the nodes that
+// report them.
 func (s Reports) saidOf(silent []View) (out []string) {
 	by := map[string][]string{}
 	var first []string
@@ -184,7 +186,7 @@ func (s Reports) saidOf(silent []View) (out []string) {
 	return out
 }
 
-// lackedWithout returns a note on the partitions that lack the copies of silent nodes.
+// missingCopies returns a note on the partitions that lack the copies of silent nodes.
 func (s Reports) lackedWithout(silent []View) []string {
 	want := min(s.Ring.Copies, s.active())
 	var few []int
@@ -204,8 +206,8 @@ func (s Reports) lackedWithout(silent []View) []string {
 	return []string{fmt.Sprintf("%s lack %s and have fewer than %s: %s", Count(len(few), "partition"), whose, Count(want, "complete copy"), firstFew(few))}
 }
 
-// lost returns a note on the partitions of which only silent nodes have whole copies, or
-// "" if there are none.
+// lost returns a note on the partitions of which only silent nodes have complete copies, or "" if
+// there are none.
 func (s Reports) lost(silent []View) string {
 	var none []int
 	for id := range s.Owners {
@@ -219,8 +221,8 @@ func (s Reports) lost(silent []View) string {
 	return fmt.Sprintf("the data of %s cannot be read here: %s", Count(len(none), "partition"), firstFew(none))
 }
 
-// lostTo reports whether no node that answers has a whole copy of a partition, and one of
-// these does not answer and may have it.
+// lostTo reports whether no responding node has a complete copy of a partition, and one of the
+// silent nodes may have one.
 func (s Reports) lostTo(partition int, silent []View) bool {
 	return s.whole(partition) == 0 && slices.ContainsFunc(silent, func(v View) bool {
 		return slices.Contains(s.Owners[partition], v.Member.ID)

@@ -10,16 +10,16 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// maxEvents bounds the events that a node remembers. The oldest go first.
+// maxEvents is the maximum number of events that a node keeps. The oldest are dropped first.
 const maxEvents = 200
 
-// events finds out what happened by comparing each look at the cluster with the one before.
+// events detects events by comparing each observation of the cluster with the previous one.
 type events struct {
 	node    string
 	all     []apitypes.Event
-	members map[string]apitypes.Member // nil before the first look
-	wrong   map[string]string          // problems at the last look, by their text without digits
-	cut     bool                       // this node has lost half of all or more
+	members map[string]apitypes.Member // nil before the first observation
+	wrong   map[string]string          // problems at the last observation, by their text without digits
+	cut     bool                       // this node reaches at most half of the nodes
 }
 
 func (e *events) add(now time.Time, kind, about, format string, args ...any) {
@@ -58,7 +58,8 @@ func (e *events) compare(now time.Time, was, is apitypes.Member, known bool) {
 	}
 }
 
-// count notes when this node loses half of all or more, and when it has them back.
+// checkSplit records an event when this node reaches at most half of the nodes, and when it reaches
+// a majority again.
 func (e *events) count(now time.Time, members []apitypes.Member) {
 	all, alive := 0, 0
 	for _, m := range members {
@@ -81,7 +82,8 @@ func (e *events) count(now time.Time, members []apitypes.Member) {
 	e.cut = cut
 }
 
-// complain notes problems that begin and end. One whose numbers change is the same.
+// trackProblems records when problems begin and end. A problem whose numbers change counts as the
+// same problem.
 func (e *events) complain(now time.Time, problems []apitypes.HealthProblem) {
 	wrong := map[string]string{}
 	for _, p := range problems {

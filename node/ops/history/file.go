@@ -11,8 +11,8 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// saved is the content of the file. Figures are stored by name, so that builds that
-// remember others can read it.
+// saved is the content of the file. Metrics are stored by name, so that builds that record
+// different ones can read it.
 type saved struct {
 	Load   map[string]apitypes.NodeHistory `json:"load"` // by span
 	Events []apitypes.Event                `json:"events"`

@@ -1,5 +1,5 @@
-// Package history remembers a node's load and what it saw happen, without a database: in
-// rings of fixed size in memory, and in one small file that is read at the next start.
+// Package history records a node's load and events without a database: in fixed-size ring buffers
+// in memory, and in one small file that is read at the next start.
 package history
 
 import (
@@ -12,10 +12,10 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// saveEvery is the interval between two saves, and so what a crash can lose.
+// saveEvery is the interval between two saves, and so the most that a crash can lose.
 const saveEvery = 5 * time.Minute
 
-// Config says what is remembered. All fields but File are required.
+// Config configures a History. All fields but File are required.
 type Config struct {
 	Node string // the id of this node
 	Load func(context.Context) (apitypes.Load, error)
@@ -23,11 +23,11 @@ type Config struct {
 	// may have changed.
 	Members func(context.Context) []apitypes.Member
 	Updates func() (updates <-chan struct{}, stop func())
-	// Problems returns what is wrong with this node itself.
+	// Problems returns this node's own problems.
 	Problems func(context.Context) []apitypes.HealthProblem
-	// Ask returns what another node says of its load, as Load does.
+	// Ask fetches another node's load history, in the form that Load returns.
 	Ask  func(ctx context.Context, node, span string, after time.Time) (apitypes.NodeHistory, error)
-	File string // "" means that nothing outlives the process
+	File string // "" means in memory only
 	Now  func() time.Time
 	Log  *slog.Logger
 }
@@ -37,14 +37,14 @@ type History struct {
 	cfg      Config
 	mu       sync.Mutex
 	tracks   []*track
-	others   map[string][]*track // by the ids of nodes
+	others   map[string][]*track // by node id
 	events   events
 	latest   apitypes.Rates // at the time measured
 	measured time.Time
 }
 
-// New returns what the file remembers. It never fails: a file that cannot be read is
-// logged, and replaced later.
+// New loads the history from the file. It never fails: an unreadable file is logged, and
+// overwritten later.
 func New(cfg Config) *History {
 	h := &History{cfg: cfg, tracks: newTracks(), events: events{node: cfg.Node}}
 	if err := h.load(); err != nil {
@@ -105,7 +105,7 @@ func (h *History) measure(ctx context.Context) {
 	}
 }
 
-// Latest returns the rates of the latest step, or nil if that is long over.
+// Latest returns the rates of the latest step, or nil if they are stale.
 func (h *History) Latest() *apitypes.Rates {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -116,8 +116,8 @@ func (h *History) Latest() *apitypes.Rates {
 	return &latest
 }
 
-// Load returns the load of a past period, without the steps that ended at after or before.
-// An unknown span has none.
+// Load returns the load over a span, limited to the steps that ended later than after. An unknown
+// span has no steps.
 func (h *History) Load(span string, after time.Time) apitypes.NodeHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -131,7 +131,7 @@ func (h *History) Load(span string, after time.Time) apitypes.NodeHistory {
 	return apitypes.NodeHistory{Node: h.cfg.Node, At: []int64{}, Figures: map[string][]float64{}}
 }
 
-// Events returns what this node saw happen, the latest last.
+// Events returns the events that this node observed, the latest last.
 func (h *History) Events() []apitypes.Event {
 	h.mu.Lock()
 	defer h.mu.Unlock()

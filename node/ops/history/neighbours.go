@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// neighbours is how many other nodes a node remembers the load of, for when they do not
-	// answer: those that follow it in the order of ids.
+	// neighbours is the number of other nodes whose load history a node keeps, in case they stop
+	// responding. They are the nodes that follow it in id order.
 	neighbours = 2
-	retry      = time.Second // while there are fewer, or one did not answer
+	retry      = time.Second // while there are too few neighbours, or one did not respond
 )
 
-// follow keeps up with the load of the neighbours until ctx ends.
+// follow polls the load of the neighbours until ctx ends.
 func (h *History) follow(ctx context.Context) {
 	for {
 		wait := retry
@@ -33,8 +33,8 @@ func (h *History) follow(ctx context.Context) {
 	}
 }
 
-// ask brings the latest steps of the neighbours, and reports whether there are enough and
-// all answered. It is the only one that changes h.others.
+// ask fetches the latest steps of the neighbours, and reports whether there are enough neighbours
+// and all responded. Only this method changes h.others.
 func (h *History) ask(ctx context.Context) bool {
 	next := following(h.cfg.Node, h.cfg.Members(ctx))
 	others := map[string][]*track{}
@@ -76,7 +76,8 @@ func following(node string, members []apitypes.Member) []apitypes.Member {
 	return slices.Concat(members[first:], members[:first])[:min(neighbours, len(members))]
 }
 
-// Others returns what this node remembers of the load of some others, as Load does.
+// Others returns this node's copy of the load history of other nodes, in the form that Load
+// returns.
 func (h *History) Others(nodes []string, span string, after time.Time) []apitypes.NodeHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"grapevine/node/apitypes"
 )
 
-// span is a period that is remembered, and how finely.
+// span is a period of history, with its resolution.
 type span struct {
 	name  string
 	step  time.Duration
@@ -35,7 +35,7 @@ func Step(name string) time.Duration {
 	return 0
 }
 
-// figures are what is remembered of each step.
+// figures are the metrics that are recorded for each step.
 var figures = []struct {
 	name string
 	of   func(apitypes.Rates, apitypes.Load) float64
@@ -54,9 +54,9 @@ var figures = []struct {
 	{"disk_free_bytes", func(_ apitypes.Rates, l apitypes.Load) float64 { return l.Disk.FreeBytes }},
 }
 
-// track is a ring of steps. A step is numbered by when it ended, in steps since 1970, and
-// lies at its number modulo the size of the ring, so that all nodes have the same time
-// axis, and a clock that is set leaves a gap and no disorder.
+// track is a ring buffer of steps. A step is numbered by its end time, in steps since 1970, and is
+// stored at its number modulo the size of the ring. All nodes therefore share one time axis, and a
+// clock change leaves a gap but does not reorder steps.
 type track struct {
 	span
 	ring   []step
@@ -78,7 +78,7 @@ func newTracks() (out []*track) {
 
 func (t *track) number(at time.Time) int64 { return at.UnixNano() / int64(t.step) }
 
-// note ends a step if it is time.
+// record completes a step if one is due.
 func (t *track) note(now time.Time, load apitypes.Load) {
 	number := t.number(now)
 	if number == t.last {
@@ -105,7 +105,7 @@ func (t *track) end() time.Time {
 	return time.Unix(0, latest.number*int64(t.step))
 }
 
-// rounded keeps four digits, which are enough for a chart, and short to send.
+// rounded keeps four significant digits, which is enough for a chart and keeps messages small.
 func rounded(v float64) float64 {
 	short, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 4, 64), 64) // cannot fail
 	return short
@@ -132,7 +132,7 @@ func (t *track) since(now, after time.Time) apitypes.NodeHistory {
 	return out
 }
 
-// restore puts back what since returned, possibly of a build with other figures.
+// restore loads the output of since, which may come from a build with different metrics.
 func (t *track) restore(saved apitypes.NodeHistory) {
 	for n, at := range saved.At {
 		values := make([]float64, len(figures))

@@ -72,7 +72,7 @@ func TestANodeThatTurnsRequestsAwayIsAskedAfterTheOthersForAWhile(t *testing.T) 
 			t.Fatal("it is not the last")
 		}
 	}
-	bad.SetAside(0) // that time is over
+	bad.SetAside(0) // the penalty has expired
 	for first := 0; nodes.Order()[0] != bad; first++ {
 		if first == 1000 {
 			t.Fatal("it is never the first again")
@@ -80,8 +80,7 @@ func TestANodeThatTurnsRequestsAwayIsAskedAfterTheOthersForAWhile(t *testing.T) 
 	}
 }
 
-// virtual is a client of a node that fails with these errors, one after another, and then
-// serves.
+// virtual is a client for a fake node that fails with these errors in turn, and then succeeds.
 type virtual struct {
 	fails []error
 	asked []time.Duration // since the start

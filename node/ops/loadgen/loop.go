@@ -11,12 +11,12 @@ import (
 type Outcome struct {
 	PerSecond float64
 	Latency   Summary // of the requests that were served
-	Refused   int     // requests that were turned away
+	Refused   int     // requests that failed with a retryable error
 }
 
-// Loop runs clients for the duration d. Each calls act again when the last call has
-// returned. A refusal that is TurnedAway is counted, and its client waits as long as the
-// node asks for; any other error ends the loop.
+// Loop runs clients for the duration d. Each calls act again as soon as the previous call has
+// returned. A Retryable error is counted, and its client waits as long as the node requests; any
+// other error ends the loop.
 func Loop(ctx context.Context, clients int, d time.Duration, act func(ctx context.Context, client, n int) error) (Outcome, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

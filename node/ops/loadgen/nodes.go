@@ -1,5 +1,5 @@
-// Package loadgen puts load on a cluster as apps do, and measures it: clients that know
-// several nodes, and loops of requests. `grapevine bench` and the testnet share it.
+// Package loadgen generates and measures load on a cluster as apps would. It has clients that know
+// several nodes, and request loops. `grapevine bench` and the testnet share it.
 package loadgen
 
 import (
@@ -16,10 +16,10 @@ import (
 	"grapevine/services/social"
 )
 
-// setAside is how long a node that turned a request away is tried last.
+// setAside is how long a node is tried last after it rejected a request.
 const setAside = time.Second
 
-// Bounds of the pause before all nodes are tried again. It doubles each time.
+// Limits of the delay before all nodes are tried again. The delay doubles each time.
 const (
 	minPause = 20 * time.Millisecond
 	maxPause = 2 * time.Second
@@ -28,7 +28,7 @@ const (
 // Node is a node that receives requests.
 type Node struct {
 	*client.Client
-	Index int // names the node for the caller
+	Index int // identifies the node to the caller
 
 	aside atomic.Int64 // until when it is tried last, in Unix nanoseconds
 }
@@ -40,7 +40,7 @@ func (n *Node) isAside() bool { return n.aside.Load() > time.Now().UnixNano() }
 
 // Nodes are the nodes that an app knows. It is safe for concurrent use.
 type Nodes struct {
-	// Wait bounds the time for the answer of one node.
+	// Wait is the timeout for one node's reply.
 	Wait time.Duration
 	// Rand makes the random choices, for one caller at a time. It may be nil.
 	Rand *rand.Rand
@@ -67,7 +67,7 @@ func (n *Nodes) Set(index int, c *client.Client) {
 	slices.SortFunc(n.all, func(a, b *Node) int { return a.Index - b.Index })
 }
 
-// Remove takes away a node, and closes its idle connections.
+// Remove removes a node, and closes its idle connections.
 func (n *Nodes) Remove(index int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -112,12 +112,12 @@ func (n *Nodes) Order() []*Node {
 	return append(fit, aside...)
 }
 
-// Do sends a request to one node after another until one serves it, and to each at least
-// once. Until patience is over, it then pauses and begins again. It returns the number of
-// nodes that turned the request away, and the last error. A request may take effect more
-// than once, since a node that does not answer may still have served it.
+// Do sends a request to one node after another until one serves it, trying each at least once. It
+// then backs off and starts again, until patience has elapsed. It returns the number of nodes that
+// rejected the request, and the last error. A request may take effect more than once, since a node
+// that does not respond may still have served it.
 //
-// Besides what is TurnedAway, errors with the statuses in also send it to the next node.
+// Do moves on to the next node after a Retryable error, or one with a status in also.
 func (n *Nodes) Do(ctx context.Context, patience time.Duration, request func(context.Context, *client.Client) error, also ...int) (away int, err error) {
 	err = Insist(ctx, patience, func() error {
 		var err error
@@ -134,8 +134,8 @@ func (n *Nodes) Do(ctx context.Context, patience time.Duration, request func(con
 	return away, err
 }
 
-// Insist calls try until it returns no error that is TurnedAway, or patience is over,
-// with growing pauses.
+// Retry calls try, with increasing delays, until it returns no Retryable error or patience has
+// elapsed.
 func Insist(ctx context.Context, patience time.Duration, try func() error, also ...int) error {
 	begun := time.Now()
 	for round := 0; ; round++ {
@@ -146,14 +146,14 @@ func Insist(ctx context.Context, patience time.Duration, try func() error, also 
 	}
 }
 
-// listPatience is how long All repeats a request for one page.
+// listRetryTime is how long All retries the request for one page.
 const listPatience = 30 * time.Second
 
 // errEndless is returned for a list whose cursor never ends.
 var errEndless = errors.New("the list's cursor repeats")
 
-// All reads a list of one node in pages of a size: all items, or only the first most if
-// most is positive.
+// All reads a list from one node in pages of the given size. If most is positive, it returns at
+// most that many items.
 func All[T any](ctx context.Context, size, most int, page func(social.PageRequest) (social.Page[T], error)) ([]T, error) {
 	var items []T
 	for cut := (social.PageRequest{Limit: size}); ; {
@@ -185,8 +185,8 @@ func (n *Nodes) Ask(ctx context.Context, node *Node, request func(context.Contex
 	return request(ctx, node.Client)
 }
 
-// TurnedAway reports whether another node, or the same one later, may succeed where this
-// one failed: it did not answer, or refused with one of the statuses for that or in also.
+// Retryable reports whether the request may succeed on another node, or later on the same one: the
+// node did not respond, or returned a retryable status or one in also.
 func TurnedAway(err error, also ...int) bool {
 	switch status := client.StatusOf(err); status {
 	case 0:
@@ -199,15 +199,15 @@ func TurnedAway(err error, also ...int) bool {
 	}
 }
 
-// backoff returns the pause after a round: a time that doubles with each round, jittered
-// so that clients do not retry together, or longer if the node asked for that.
+// backoff returns the delay after a round. It doubles with each round, with jitter so that clients
+// do not retry together, and is longer if the node requested that.
 func backoff(round int, err error) time.Duration {
 	d := min(minPause<<min(round, 10), maxPause)
 	return min(d/2+rand.N(d/2)+RetryAfter(err), maxPause)
 }
 
-// RetryAfter returns how long to wait after a refusal that is TurnedAway: as long as the
-// node asked for, but at least a moment. It is 0 for any other error, or none.
+// RetryAfter returns how long to wait after a Retryable error: as long as the node requested, but
+// at least a short minimum. It returns 0 for any other error, and for nil.
 func RetryAfter(err error) time.Duration {
 	var p *client.Problem
 	if !errors.As(err, &p) || !TurnedAway(err) {
@@ -216,7 +216,7 @@ func RetryAfter(err error) time.Duration {
 	return max(p.RetryAfter, minPause)
 }
 
-// Pause waits for d, or returns the context's error when it ends before.
+// Pause waits for d, or returns the context's error if it ends first.
 func Pause(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

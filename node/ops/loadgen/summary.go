@@ -77,7 +77,7 @@ func Median(xs []float64) float64 {
 	return (s[mid-1] + s[mid]) / 2
 }
 
-// Tally counts requests by what they ask for. It is safe for concurrent use.
+// Tally counts requests by kind. It is safe for concurrent use.
 type Tally struct {
 	mu     sync.Mutex
 	took   map[string][]time.Duration

@@ -20,11 +20,11 @@ import (
 // Backups reads and writes whole partitions.
 type Backups struct {
 	Store copies
-	// Blocks has the content of files.
+	// Blocks holds the contents of files.
 	Blocks store.Blocks
 }
 
-// copies is the part of the replicated store that backups are made of.
+// backupStore is the part of the replicated store that backups use.
 type copies interface {
 	Ring() *ring.Ring
 	Export(ctx context.Context, p store.Partition, asIs bool, begin func(*causal.Vector) error, row func(store.Entry) error) error
@@ -64,15 +64,15 @@ func (b Backups) Backup(ctx context.Context, w io.Writer, p store.Partition, asI
 	return out.Close()
 }
 
-// maxAdded bounds the blocks that are remembered, so that one which several files share is
-// added once.
+// maxAdded is the maximum number of block ids that are tracked so that a block shared by several
+// files is added only once.
 const maxAdded = 1 << 18
 
-// contents adds the content of files to a partition, beside their rows: what uses a block is
-// known in the block's own partition only a moment later.
+// contents adds file blocks to the backup of the partition that holds the file's rows, because a
+// block's own partition learns of its use only a moment later.
 type contents struct {
 	blocks store.Blocks
-	asIs   bool // leave out what is out of reach too
+	asIs   bool // also skip blocks that are unreachable
 	added  map[store.BlockID]struct{}
 }
 
@@ -144,7 +144,8 @@ func (b Backups) Restore(ctx context.Context, block []byte, resume bool, only st
 	return out, b.markWebhooks(ctx, rows)
 }
 
-// markWebhooks notes when webhooks were restored: they know what happened before.
+// markWebhooks records when webhooks were restored, so that earlier events are not sent to them
+// again.
 func (b Backups) markWebhooks(ctx context.Context, rows []store.Entry) error {
 	for _, e := range rows {
 		if e.Key.Family != schema.FamilyWebhook {
@@ -158,9 +159,10 @@ func (b Backups) markWebhooks(ctx context.Context, rows []store.Entry) error {
 	return nil
 }
 
-// isResult reports whether rows of a family are restored before those that they follow from,
-// so that fan-out finds them. So are webhooks, to be marked. Messages come before the webhooks
-// that listen to their channel, and deliveries after what they tell of.
+// isResult reports whether rows of a family are restored before the rows that they are derived
+// from, so that fan-out finds them. Webhooks are also restored early, so that they can be marked.
+// Messages come before the webhooks that subscribe to their channel, and deliveries after the
+// events that they report.
 func isResult(f store.Family) bool {
 	return f == schema.FamilyChannelMessage || f == schema.FamilyWebhook || !schema.KindOf(f).HasConsequences() && f != schema.FamilyWebhookDelivery
 }

@@ -54,8 +54,8 @@ func (s *Service) Members(context.Context) []apitypes.Member {
 	return out
 }
 
-// tellApart adds the short id to names that several members have, such as nodes on one
-// machine that were given none. One that has left does not take its name from another.
+// disambiguateNames appends the short id to names that several members share, such as unnamed nodes
+// on one machine. Members that have left do not count as duplicates.
 func tellApart(members []apitypes.Member) {
 	count := map[string]int{}
 	for _, m := range members {

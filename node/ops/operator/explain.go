@@ -78,8 +78,8 @@ func badID(id string) error {
 	return social.InvalidField("id", "%q is not a user ID, post ID or @name; for a pair, use POST:READER or FOLLOWER:FOLLOWEE", id)
 }
 
-// look fetches rows from all nodes that may hold them, and merges them. The rows may be
-// in several partitions.
+// fetch reads rows from all nodes that may hold them, and merges them. The rows may be in several
+// partitions.
 func (e *explanation) look(keys ...store.Key) []mergedRow {
 	var out []mergedRow
 	for len(keys) > 0 {
@@ -91,7 +91,7 @@ func (e *explanation) look(keys ...store.Key) []mergedRow {
 		for at, k := range here {
 			row := mergeHeld(k, at, answers)
 			if seen := e.sees(k, row.row); !seen || e.viewer != nil && !row.row.Exists() {
-				row = mergedRow{key: k} // as if it had never been
+				row = mergedRow{key: k} // as if it had never existed
 			}
 			out = append(out, row)
 		}
@@ -130,7 +130,7 @@ func (e *explanation) sees(k store.Key, row crdt.Row) bool {
 	return false
 }
 
-// seesAccounts reports whether none of some accounts is suspended or waits for approval.
+// seesAccounts reports whether none of the accounts is suspended or awaiting approval.
 func (e *explanation) seesAccounts(ids ...string) bool {
 	return !slices.ContainsFunc(ids, func(id string) bool {
 		k := schema.User(id)
@@ -152,7 +152,7 @@ func (e *explanation) place(p store.Partition, slot store.Slot, answers []*held)
 	place := apitypes.ExplainedPlace{Slot: int(slot), Partition: int(p), Holders: []apitypes.ExplainedOwner{}}
 	for _, h := range answers {
 		if e.viewer != nil && h.Role == roleOther {
-			continue // that it holds something tells of a write
+			continue // a copy on a non-owner would reveal a write
 		}
 		if place.Leader == "" && h.Role == roleOwner && h.Alive {
 			place.Leader = h.Node
@@ -250,8 +250,8 @@ func (e *explanation) pair(first, second string) error {
 	return nil
 }
 
-// home explains whether a reader's home timeline shows a post. Whether one of the two
-// blocks or mutes the other is private, and left open.
+// home explains whether a reader's home timeline shows a post. It does not reveal whether either
+// account blocks or mutes the other, which is private.
 func (e *explanation) home(reader string, p social.Post) {
 	rows := e.look(schema.Home(reader, p.ID), schema.Merged(reader, p.Author), schema.Following(reader, p.Author),
 		schema.Follower(p.Author, reader), schema.HighFollower(p.Author))
@@ -282,8 +282,8 @@ func (e *explanation) home(reader string, p social.Post) {
 	e.out.Verdict = append(e.out.Verdict, verdict)
 }
 
-// conclude adds the rows of which some node has a record, the nodes of their replicas,
-// and the verdict.
+// conclude adds the rows that some node has a record of, the nodes that their replica ids belong
+// to, and the verdict.
 func (e *explanation) conclude() {
 	key := e.cfg.DigestKey
 	for _, m := range e.rows {
@@ -307,9 +307,9 @@ func (e *explanation) conclude() {
 	e.judge()
 }
 
-// outlined returns the write by which a row exists, without what tells of other things: its
-// place among the writes to the partition, and whether contents are equal. The fields are
-// left out, since a post has some if it answers one that the viewer may not see.
+// redactedWrites returns only the write that makes a row exist, without details that could leak
+// other data: its position among the partition's writes, and whether contents are equal. Fields are
+// omitted, since a post has extra ones if it replies to a post that the viewer may not see.
 func outlined(writes []apitypes.ExplainedWrite) []apitypes.ExplainedWrite {
 	writes = slices.DeleteFunc(writes, func(w apitypes.ExplainedWrite) bool { return w.What != theRow || w.Outcome != "wins" })
 	for i := range writes {
@@ -350,8 +350,8 @@ func (e *explanation) judge() {
 	}
 }
 
-// mattersWhenMissing reports whether a missing row of the family is worth a statement.
-// Rows that were only fetched to find out the kind of an id are not.
+// mattersWhenMissing reports whether a missing row of the family is worth mentioning. Rows that
+// were only fetched to determine the kind of an id are not.
 func (e *explanation) mattersWhenMissing(f store.Family) bool {
 	switch e.out.Kind {
 	case kindUser:

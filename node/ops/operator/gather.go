@@ -16,22 +16,24 @@ import (
 )
 
 const (
-	// protoGive asks a node for a partition, for a backup: its id (2 bytes), the number of
-	// a delivery (8) and, if the content of files is wanted too, the byte 1 -> nothing. Before it answers, it has sent the partition by protoTake.
+	// protoRequestPartition requests a partition from a node, for a backup. The request holds the
+	// partition id (2 bytes), a delivery number (8 bytes) and, if file contents are wanted too, the
+	// byte 1. The node sends the partition with protoPartitionChunk, and then returns an empty
+	// reply.
 	protoGive = "node/backup/give"
-	// protoTake is called by a node that gives a partition: the number of the delivery (8
-	// bytes) and the next piece of the partition -> nothing.
+	// protoPartitionChunk carries one chunk of a requested partition. The request holds the
+	// delivery number (8 bytes) and the next chunk. The reply is empty.
 	protoTake = "node/backup/take"
-	// parcel is the size of a piece, in bytes.
+	// chunkSize is the size of a chunk, in bytes.
 	parcel = 256 << 10
-	// pieceTimeout bounds how long a piece may take, and the beginning of a partition.
+	// chunkTimeout is the timeout for each chunk, including the first.
 	pieceTimeout = 30 * time.Second
-	// giveTimeout bounds how long a partition may take.
+	// partitionTimeout is the timeout for a whole partition.
 	giveTimeout = 6 * time.Hour
 )
 
-// Gatherer backs up the whole cluster from within a node: what the node has itself, and the
-// rest from others, over the streams between nodes.
+// Gatherer backs up the whole cluster from within a node. It reads local partitions directly, and
+// fetches the rest from other nodes over the peer streams.
 type Gatherer struct {
 	Backups
 	files     bool
@@ -44,15 +46,15 @@ type Gatherer struct {
 	deliveries map[uint64]*delivery
 }
 
-// delivery is a partition on its way to this node.
+// delivery is a partition transfer to this node.
 type delivery struct {
 	from p2p.NodeID
 	out  io.Writer
-	late *time.Timer // ends it when nothing arrives
+	late *time.Timer // cancels the transfer if nothing arrives
 }
 
-// NewGatherer returns a Gatherer, and gives partitions to other nodes from now on. With files,
-// its backups have the content of files.
+// NewGatherer returns a Gatherer, and starts serving partitions to other nodes. If files is set,
+// its backups include file contents.
 func NewGatherer(b Backups, files bool, transport p2p.Transport, members p2p.Members, now func() time.Time) *Gatherer {
 	g := &Gatherer{Backups: b, files: files, transport: transport, members: members, now: now, deliveries: map[uint64]*delivery{}}
 	transport.Handle(protoGive, g.give)
@@ -101,7 +103,7 @@ func (g *Gatherer) BackUp(ctx context.Context, f archive.File) (archive.Summary,
 	return out.Close()
 }
 
-// open streams a partition of a node.
+// open streams a partition from a node.
 func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
@@ -119,7 +121,7 @@ func (g *Gatherer) open(ctx context.Context, node p2p.NodeID, p store.Partition)
 	return s
 }
 
-// streamed ends its goroutine when it is closed.
+// partitionReader stops its goroutine when it is closed.
 type streamed struct {
 	*io.PipeReader
 	cancel context.CancelFunc
@@ -134,7 +136,7 @@ func (s *streamed) Close() error {
 	return err
 }
 
-// fetch has a node send a partition, and writes it to w.
+// fetch requests a partition from a node, and writes it to w.
 func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p store.Partition) error {
 	ctx, cancel := context.WithTimeout(ctx, giveTimeout)
 	defer cancel()
@@ -159,7 +161,7 @@ func (g *Gatherer) fetch(ctx context.Context, w io.Writer, node p2p.NodeID, p st
 	return err
 }
 
-// take receives a piece of a partition.
+// receiveChunk receives a chunk of a partition.
 func (g *Gatherer) take(_ context.Context, from p2p.NodeID, request []byte) ([]byte, error) {
 	if len(request) < 8 {
 		return nil, errNoDelivery
@@ -177,7 +179,7 @@ func (g *Gatherer) take(_ context.Context, from p2p.NodeID, request []byte) ([]b
 
 var errNoDelivery = &p2p.RemoteError{Code: "unawaited", Message: "this node is no longer waiting for the partition"}
 
-// give sends a partition to the node that asks for it.
+// sendPartition sends a partition to the node that requested it.
 func (g *Gatherer) give(ctx context.Context, to p2p.NodeID, request []byte) ([]byte, error) {
 	if len(request) != 10 && len(request) != 11 {
 		return nil, &p2p.RemoteError{Code: "malformed", Message: "the request cannot be read: it is from a different version"}
@@ -198,7 +200,7 @@ func (g *Gatherer) give(ctx context.Context, to p2p.NodeID, request []byte) ([]b
 	return nil, err
 }
 
-// pieceWriter sends what is written to it in pieces of at most parcel bytes.
+// chunkWriter sends the data written to it in chunks of at most chunkSize bytes.
 type pieceWriter func(piece []byte) error
 
 // Write implements io.Writer.

@@ -40,7 +40,7 @@ func (s *Service) Health(ctx context.Context) apitypes.Health {
 	return h
 }
 
-// name returns what people call this node.
+// name returns this node's display name.
 func (s *Service) name(ctx context.Context) string {
 	for _, m := range s.Members(ctx) {
 		if m.Self {
@@ -50,8 +50,7 @@ func (s *Service) name(ctx context.Context) string {
 	return ""
 }
 
-// ringState returns this node's state in the ring, or "" if it is not a member, as an edge
-// node.
+// ringState returns this node's state in the ring, or "" if it is not a member, like an edge node.
 func (s *Service) ringState() string {
 	if view := s.cfg.Store.View(); view != nil {
 		if m, ok := view.Member(s.self()); ok && !(s.cfg.Edge && m.State == ring.Gone) {
@@ -106,7 +105,7 @@ type absence struct {
 	node    p2p.NodeID
 	owner   bool // it owns partitions that this node owns too
 	awaited bool // writes wait for its confirmation
-	heir    bool // this node leaves, and it is to take over
+	heir    bool // this node is leaving, and the absent one is to take over its data
 }
 
 // down returns the nodes that are down and whose absence affects this node.
@@ -212,8 +211,7 @@ func (s *Service) judge(h *apitypes.Health, down []absence, unserved int) {
 	}
 }
 
-// alone reports whether the node was told to join others but is the only member of its
-// ring.
+// alone reports whether the node is configured to join others but is the only member of its ring.
 func (s *Service) alone() bool {
 	view := s.cfg.Store.View()
 	return view != nil && !slices.ContainsFunc(view.Members(), func(m ring.Member) bool {
@@ -221,14 +219,14 @@ func (s *Service) alone() bool {
 	}) && s.cfg.Joins()
 }
 
-// unjoined reports whether the node was told to join others but started a cluster of its
-// own, in which nobody else has ever been.
+// unjoined reports whether the node is configured to join others but created its own cluster, which
+// has never had another member.
 func (s *Service) unjoined() bool {
 	view := s.cfg.Store.View()
 	return view != nil && len(view.Members()) == 1 && view.Members()[0].Node == s.self() && s.cfg.Joins()
 }
 
-// wayIn returns what to do about a node that is not ready.
+// notReadyAdvice returns advice for a node that is not ready.
 func (s *Service) wayIn(reason string) string {
 	if reason == indexing {
 		return "wait; if this persists, look for errors of the search index in the node's log"

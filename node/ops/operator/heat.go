@@ -16,10 +16,10 @@ const (
 	// heatWindow is the length of a counting window. The results cover the current window
 	// and the one before it.
 	heatWindow = 30 * time.Second
-	// heatKeys bounds the keys that are counted in a window. A key with more than
+	// heatKeys is the maximum number of keys that are counted in a window. A key with more than
 	// 1/heatKeys of all writes is always among them.
 	heatKeys = 256
-	// heatTold bounds the partitions and the keys that are returned.
+	// heatTop is the maximum number of partitions, and of keys, that are reported.
 	heatTold = 10
 )
 
@@ -35,7 +35,7 @@ type heatCount struct {
 	since      time.Time // by the monotonic clock
 	partitions map[store.Partition]int
 	keys       map[heatKey]heatTally
-	floor      int // no key has fewer writes, so the search for the fewest can end at one that has as many
+	floor      int // a lower bound on the counts, so the search for the minimum can stop at a key with this count
 }
 
 // heatKey stands for all rows of one family that belong to one owner. The second half of
@@ -48,33 +48,33 @@ type heatKey struct {
 
 type heatTally struct{ writes, over int }
 
-// NewHeat returns a Heat that has counted nothing.
+// NewHeat returns an empty Heat.
 func NewHeat() *Heat { return &Heat{present: newHeatCount()} }
 
 func newHeatCount() *heatCount {
 	return &heatCount{since: time.Now(), partitions: map[store.Partition]int{}, keys: map[heatKey]heatTally{}}
 }
 
-// Note records one write.
+// Record counts one write.
 func (h *Heat) Note(p store.Partition, rows []store.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.turn()
 	h.present.partitions[p]++
 	for len(rows) > 0 {
-		k, n := rows[0].Key, 1 // the entries of a home come one after another
+		k, n := rows[0].Key, 1 // the entries of one home timeline are adjacent
 		owner, _, _ := strings.Cut(k.Sort, "/")
 		for under := owner + "/"; n < len(rows) && rows[n].Key.Family == k.Family && strings.HasPrefix(rows[n].Key.Sort, under); {
 			n++
 		}
-		once := k.Family == schema.FamilyPost && rows[0].Row.Exists() // a new post would only push out what may be hot
+		once := k.Family == schema.FamilyPost && rows[0].Row.Exists() // a new post would only evict keys that may be hot
 		if rows = rows[n:]; !once && !schema.KindOf(k.Family).IsPrivate() {
 			h.present.count(heatKey{k.Family, owner, p}, n)
 		}
 	}
 }
 
-// turn starts a new window if the current one is over.
+// rotate starts a new window if the current one is over.
 func (h *Heat) turn() {
 	age := time.Since(h.present.since)
 	if age < heatWindow {
@@ -110,7 +110,7 @@ func (c *heatCount) count(k heatKey, writes int) {
 	c.keys[k] = t
 }
 
-// told returns the hottest partitions and keys.
+// top returns the hottest partitions and keys.
 func (h *Heat) told() apitypes.Hot {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// protoHeld asks a node for its copies of some rows: heldRequest -> heldReply, in
-	// CBOR.
+	// protoHeld requests a node's copies of some rows. The request is a heldRequest and the reply a
+	// heldReply, both in CBOR.
 	protoHeld = "node/held"
-	// heldTimeout bounds the wait for a node's answer.
+	// heldTimeout is the timeout for a node's reply.
 	heldTimeout = 2 * time.Second
-	// maxHeld bounds the rows of one request.
+	// maxHeld is the maximum number of rows in one request.
 	maxHeld = 16
-	// heldOthers bounds the other members that are asked: they may hold hints, or copies
-	// that have moved away.
+	// heldOthers is the maximum number of non-owners that are queried. They may hold hints, or
+	// copies of partitions that have moved.
 	heldOthers = 16
 	heldAtOnce = 16
 )
@@ -84,8 +84,8 @@ type held struct {
 	rows []crdt.Row
 }
 
-// gather asks every node that may have a copy of some rows of one partition. The answers
-// are in order of preference: owners first.
+// gather queries every node that may have a copy of some rows of one partition. The replies are in
+// order of preference, owners first.
 func (s *Service) gather(ctx context.Context, p store.Partition, keys []store.Key) []*held {
 	request := heldRequest{Partition: p}
 	for _, k := range keys {
@@ -115,7 +115,7 @@ const (
 	roleOther  = "other"
 )
 
-// holders returns the nodes to ask, without their answers yet.
+// holders returns the nodes to query, with their replies still empty.
 func (s *Service) holders(p store.Partition) (out []*held) {
 	ring := s.cfg.Store.Ring()
 	add := func(id p2p.NodeID, role string) {

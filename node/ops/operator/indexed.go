@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// protoIndexed asks a node for which partitions it answers searches and trends:
-	// nothing -> a bit for each partition.
+	// protoIndexed asks a node for which partitions it serves searches and trends. The request is
+	// empty, and the reply has one bit per partition.
 	protoIndexed = "node/indexed/5"
-	// indexPatience bounds how long a starting node waits for the indexes of other nodes.
+	// indexTimeout is the longest that a starting node waits for the indexes of other nodes.
 	indexPatience = 5 * time.Second
 )
 
 // indexWait is the state of a starting node's wait for search and trends.
 type indexWait struct {
 	peers *peerProgress
-	began atomic.Pointer[time.Time] // when another node was first waited for
+	began atomic.Pointer[time.Time] // when it first had to wait for another node
 	over  atomic.Bool
 }
 
@@ -51,9 +51,9 @@ func (s *Service) answerIndexed(context.Context, p2p.NodeID, []byte) ([]byte, er
 	return indexed, nil
 }
 
-// Indexed reports whether a starting node has nothing left to wait for until search and trends
-// work: each partition is indexed here or on another owner. Owners that are down are not waited
-// for, and others for at most indexPatience. Once it is true of an active node it stays true, so
+// Indexed reports whether a starting node has finished waiting for search and trends: each
+// partition is indexed here or on another owner. It does not wait for owners that are down, and
+// waits at most indexTimeout for the others. Once it is true for an active node it stays true, so
 // that a later fault does not take all nodes out of a load balancer.
 func (s *Service) Indexed() bool {
 	if s.indexes.over.Load() {

@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	// protoClock asks a node for its clock: nothing -> eight bytes of Unix
-	// nanoseconds, and the version of its build.
+	// protoClock reads a node's clock. The request is empty, and the reply holds eight bytes of
+	// Unix nanoseconds followed by the version of its build.
 	protoClock = "node/clock"
-	// clockTimeout bounds the three round trips to one peer.
+	// clockTimeout is the timeout for all three round trips to one peer.
 	clockTimeout = time.Second
 	// clockSamples is the number of requests to each peer. The sample with the shortest
 	// round trip gives the best clock offset, since it was queued least (the clock filter
 	// of NTP, RFC 5905).
 	clockSamples = 3
-	// linksKept is how long a measurement is reused.
+	// linksTTL is how long a measurement is cached.
 	linksKept = time.Second
-	// linksAtOnce bounds the peers that are measured at once.
+	// linksAtOnce is the maximum number of peers that are measured concurrently.
 	linksAtOnce = 16
-	// maxVersion bounds the bytes of a peer's version that are returned.
+	// maxVersion is the length in bytes to which a peer's version is truncated.
 	maxVersion = 128
 )
 
@@ -63,8 +63,8 @@ func (s *Service) Links(ctx context.Context) apitypes.Links {
 	return s.links.to(peers)
 }
 
-// to measures the connections to peers. Concurrent callers share a round, so it does not
-// depend on the context of any of them.
+// to measures the connections to peers. Concurrent callers share a round, so it does not use any
+// caller's context.
 func (l *links) to(peers []apitypes.Member) apitypes.Links {
 	l.turn <- struct{}{}
 	defer func() { <-l.turn }()
@@ -116,9 +116,9 @@ func (l *links) measure(m apitypes.Member) apitypes.Link {
 	return link
 }
 
-// Clock is the clock of another node, as it was read once.
+// Clock is one reading of another node's clock.
 type Clock struct {
-	Ahead   time.Duration // of this node's; accurate to half of RTT
+	Ahead   time.Duration // relative to this node's clock; accurate to half of RTT
 	RTT     time.Duration
 	Version string // of the other node's build
 }

@@ -60,8 +60,8 @@ func (s *Service) measured() (figures, error) {
 	return f, nil
 }
 
-// figures are metrics by name. A missing metric counts as 0: a simulated node has no
-// process metrics.
+// metricSet holds metrics by name. A missing metric counts as 0: a simulated node has no process
+// metrics.
 type figures map[string][]*dto.Metric
 
 // sum returns the sum of a counter or a gauge over its labels.
@@ -115,20 +115,20 @@ func (f figures) requests() (all times, failed float64) {
 // meaningful mean, short enough to be current.
 const estimateEvery = 5 * time.Second
 
-// figuresOfLoad are the inputs of an estimate. They are totals since the start, except
-// those marked as current.
+// loadSample holds the inputs of an estimate. They are totals since the start, except those marked
+// as current.
 type figuresOfLoad struct {
 	uptime            float64 // seconds
 	served, inside    float64 // requests, and the sum of their durations in seconds
 	queued, waited    float64 // writes taken from the queue, and the sum of their waiting times in seconds
 	cpu               float64 // seconds
 	inFlight, limit   float64 // requests; current
-	used, free, spare float64 // bytes; current; spare is the free space that is never used
+	used, free, spare float64 // bytes; current; spare is the reserved free space
 	cores             float64
 }
 
-// EstimateLoad updates the estimate of the load periodically until ctx ends. Spare is the
-// free space of the disk, in bytes, that the node never uses.
+// EstimateLoad updates the load estimate periodically until ctx ends. Spare is the reserved free
+// disk space, in bytes, that the node never uses.
 func (s *Service) EstimateLoad(ctx context.Context, spare int64) {
 	tick := time.NewTicker(estimateEvery)
 	defer tick.Stop()

@@ -10,8 +10,8 @@ import (
 	"grapevine/store/ring"
 )
 
-// nodeMetrics exports the local state on which Health is based. It asks peers only while
-// the node is catching up.
+// nodeMetrics exports the local state on which Health is based. It queries peers only while the
+// node is catching up.
 type nodeMetrics struct{ *Service }
 
 var (

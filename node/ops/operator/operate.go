@@ -64,8 +64,8 @@ func (s *Service) departure(id p2p.NodeID) apitypes.Departure {
 	return apitypes.Departure{Node: string(id), State: m.State.String()}
 }
 
-// resolve returns the member with an id, a unique short id or a name, which members have.
-// Field is the name of the request parameter, for errors.
+// resolve finds a member by id, by unique short id, or by its name in members. Field is the name of
+// the request parameter, for errors.
 func resolve(view *ring.View, members []apitypes.Member, field, name string) (ring.Member, error) {
 	if m, ok := view.Member(p2p.NodeID(name)); ok {
 		return m, nil

@@ -1,9 +1,9 @@
-// Package operator is what operators see of a cluster and do to it: its members and the
-// ring, the state of the copies, health and load of each node, where a thing is stored and
-// why, changes to the ring, and backups.
+// Package operator implements cluster inspection and administration: the members and the ring, the
+// state of the copies, the health and load of each node, where an item is stored and why, ring
+// changes, and backups.
 //
-// A node answers for itself. For what only others know, it asks them over the streams
-// between nodes, so that one node is enough to look at them all.
+// A node reports its own state, and queries the others over the peer streams for the rest, so one
+// node is enough to inspect the whole cluster.
 package operator
 
 import (
@@ -25,22 +25,22 @@ import (
 	"grapevine/store/ring"
 )
 
-// Config is what a Service reads of its node. All fields but History are required.
+// Config gives a Service access to its node. All fields but History are required.
 type Config struct {
 	Store     replicas
 	Engine    interface{ Stats() store.EngineStats }
 	Transport p2p.Transport
 	Members   p2p.Members
-	// Posts tells which posts a viewer may see.
+	// Posts decides which posts a viewer may see.
 	Posts interface {
 		Seen(ctx context.Context, viewer social.Identity, ids []string, f social.PostFilter) ([]bool, error)
 	}
 	// Reachable reports whether there is a connection to a peer.
 	Reachable func(p2p.NodeID) bool
-	// Draining and Stopping report whether the node is about to stop, and whether it has
-	// stopped to serve.
+	// Draining and Stopping report whether the node is about to stop, and whether it has stopped
+	// serving.
 	Draining, Stopping func() bool
-	// Indexed reports whether this node answers searches and trends for a partition.
+	// Indexed reports whether this node serves searches and trends for a partition.
 	Indexed func(store.Partition) bool
 	// Heat counts the writes that the node coordinates.
 	Heat *Heat
@@ -48,27 +48,28 @@ type Config struct {
 	Version string // of the build
 	Formats apitypes.Formats
 	Started time.Time
-	// Joins reports whether the node was told to join others.
+	// Joins reports whether the node is configured to join others.
 	Joins func() bool
-	// Founds means that a node without a cluster starts one after a short wait, unless it Joins.
+	// Bootstraps means that a node without a cluster creates one after a short wait, unless Joins
+	// is true.
 	Founds bool
-	// Edge means that the node was told to keep no data.
+	// Edge means that the node is configured to store no data.
 	Edge bool
-	// Admin is the URL at which the node answers operators; "" means that of the API.
+	// Admin is the URL at which the node serves operators; "" means the API's URL.
 	Admin string
-	// Settings are the names of the settings in use that all nodes should have or none.
+	// Settings names the settings in use that should be set on all nodes or on none.
 	Settings []string
-	// History is the file in which the node remembers its past; "" means in memory.
+	// History is the file that stores the node's load history and events; "" means in memory.
 	History string
-	// Problems returns what else is wrong with the node.
+	// Problems returns additional problems of the node.
 	Problems func() []apitypes.HealthProblem
-	// DigestKey keys the digests of what is explained; all nodes have the same.
+	// DigestKey is the key for the digests in explanations. It is the same on all nodes.
 	DigestKey []byte
 
 	Now     func() time.Time
 	Log     *slog.Logger
-	Metrics *prometheus.Registry // also read, for the load
-	Usage   prometheus.Gatherers // of the process, for the same; may be nil
+	Metrics *prometheus.Registry // also read to estimate the load
+	Usage   prometheus.Gatherers // process metrics, also for the load; may be nil
 }
 
 // replicas is the part of the replicated store that operators see and control.
@@ -86,7 +87,7 @@ type replicas interface {
 	Repair()
 }
 
-// Service answers operators about one node and, through it, about the others.
+// Service serves operators' requests about one node and, through it, about the others.
 type Service struct {
 	cfg          Config
 	links        *links
@@ -97,7 +98,7 @@ type Service struct {
 	load         atomic.Pointer[apitypes.LoadEstimate] // nil before the first estimate
 }
 
-// New returns a Service, and answers those of other nodes from now on.
+// New returns a Service, and starts answering requests from other nodes.
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, links: newLinks(cfg.Transport, cfg.Now, cfg.Version), statuses: statuses{turn: make(chan struct{}, 1)},

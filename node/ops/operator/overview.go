@@ -17,18 +17,19 @@ import (
 )
 
 const (
-	// protoReport asks a node for its report: a byte of flags -> a report in JSON.
-	protoReport = "node/report"
-	// protoReportOf asks a node for the report of another: a byte of flags and an id -> a
+	// protoReport requests a node's report. The request is a byte of flags, and the reply is a
 	// report in JSON.
+	protoReport = "node/report"
+	// protoReportOf asks a node to fetch the report of another. The request is a byte of flags and
+	// an id, and the reply is a report in JSON.
 	protoReportOf = "node/report/of"
-	// reportTimeout bounds the wait for a node's report, and digestTimeout the wait for
-	// one with digests of all rows.
+	// reportTimeout is the timeout for a node's report, and digestTimeout for a report with digests
+	// of all rows.
 	reportTimeout = 2 * time.Second
 	digestTimeout = 8 * time.Second
-	// aroundTimeout bounds the wait for the reports of nodes that only others reach.
+	// indirectTimeout is the timeout for the reports of nodes that only other nodes can reach.
 	aroundTimeout = time.Second
-	// reportsAtOnce bounds the concurrent requests.
+	// reportsAtOnce is the maximum number of concurrent requests.
 	reportsAtOnce = 16
 )
 
@@ -74,7 +75,7 @@ func (s *Service) overview(ctx context.Context, wish byte, wait time.Duration) a
 	return out
 }
 
-// lacking lists the partitions of which an owner has no whole copy.
+// lacking lists the partitions of which an owner has no complete copy.
 func lacking(reports health.Reports, owners [][]int, members []apitypes.Member) []apitypes.Lack {
 	out := []apitypes.Lack{}
 	for p, nodes := range owners {
@@ -104,8 +105,8 @@ func (s *Service) reports(ctx context.Context, members []apitypes.Member, wish b
 	return out
 }
 
-// reportsAround asks others for the reports of members that this node does not reach, and
-// they do.
+// indirectReports fetches, through other nodes, the reports of members that they can reach and this
+// node cannot.
 func (s *Service) reportsAround(ctx context.Context, reports []report, wish byte) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), aroundTimeout)
 	defer cancel()
@@ -134,7 +135,7 @@ func (s *Service) reportsAround(ctx context.Context, reports []report, wish byte
 			return nil
 		})
 	}
-	_ = all.Wait() // without an answer, the first error stands
+	_ = all.Wait() // if none responds, the original error is kept
 }
 
 // answerReportOf is the handler of protoReportOf.

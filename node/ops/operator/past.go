@@ -33,7 +33,7 @@ type pastQuestion struct {
 	Of    []string  `json:"of,omitempty"` // ids of nodes, for protoOthers
 }
 
-// newPast returns what this node remembers.
+// newHistory creates this node's history.
 func (s *Service) newPast() *history.History {
 	return history.New(history.Config{
 		Node: string(s.self()), Load: s.Load, Members: s.Members, Updates: s.cfg.Members.Updates,
@@ -41,10 +41,10 @@ func (s *Service) newPast() *history.History {
 	})
 }
 
-// Record remembers the load of this node and what it sees happen, until ctx ends.
+// Record records this node's load and events until ctx ends.
 func (s *Service) Record(ctx context.Context) { s.past.Run(ctx) }
 
-// ownProblems returns the problems of this node, without that others are down.
+// ownProblems returns this node's problems, except reports that other nodes are down.
 func (s *Service) ownProblems(ctx context.Context) []apitypes.HealthProblem {
 	members := s.Members(ctx)
 	return slices.DeleteFunc(s.Health(ctx).Problems, func(p apitypes.HealthProblem) bool {
@@ -52,7 +52,7 @@ func (s *Service) ownProblems(ctx context.Context) []apitypes.HealthProblem {
 	})
 }
 
-// askHistory asks another node for its past load.
+// askHistory fetches another node's load history.
 func (s *Service) askHistory(ctx context.Context, node, span string, after time.Time) (out apitypes.NodeHistory, err error) {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
@@ -103,7 +103,7 @@ func (s *Service) History(ctx context.Context, span string, after time.Time) api
 	return out
 }
 
-// addRemembered adds what the others remember of nodes that do not answer.
+// addNeighbourCopies adds the history that other nodes keep for nodes that do not respond.
 func (s *Service) addRemembered(ctx context.Context, silent pastQuestion, nodes []apitypes.NodeHistory) {
 	question, _ := json.Marshal(silent) // cannot fail
 	for _, a := range askAll[[]apitypes.NodeHistory](ctx, s, protoOthers, question) {
@@ -126,14 +126,14 @@ func (s *Service) Events(ctx context.Context) []apitypes.Event {
 	return out
 }
 
-// answer is what a member said, or why it did not.
+// answer is a member's reply, or the error.
 type answer[T any] struct {
 	member apitypes.Member
 	said   T
 	err    error
 }
 
-// askAll asks all members, this node too, and returns their answers in the order of ids.
+// askAll queries all members, including this node, and returns their replies in id order.
 func askAll[T any](ctx context.Context, s *Service, protocol string, question []byte) []answer[T] {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()

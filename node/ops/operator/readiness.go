@@ -19,15 +19,15 @@ import (
 )
 
 const (
-	// protoCaughtUp asks a node which partitions it owns and has caught up with: nothing
-	// -> a bit for each partition.
+	// protoCaughtUp asks a node which partitions it owns and has caught up with. The request is
+	// empty, and the reply has one bit per partition.
 	protoCaughtUp = "node/standing"
-	// caughtUpTimeout bounds the wait for a peer. A probe waits for at most two rounds,
-	// so it is answered within a second.
+	// caughtUpTimeout is the timeout for a peer's reply. A probe waits for at most two rounds, so
+	// it is answered within a second.
 	caughtUpTimeout = 300 * time.Millisecond
 	// caughtUpPace is the minimum time between the starts of two rounds.
 	caughtUpPace = 100 * time.Millisecond
-	// caughtUpPeers bounds the concurrent requests.
+	// caughtUpPeers is the maximum number of concurrent requests.
 	caughtUpPeers = 16
 )
 
@@ -38,7 +38,7 @@ func (s partitionSet) has(p store.Partition) bool {
 	return int(p/8) < len(s) && s[p/8]&(1<<(p%8)) != 0
 }
 
-// peerProgress fetches the standings of peers on demand.
+// peerProgress fetches, on demand, the partitions that peers have caught up with.
 type peerProgress struct {
 	call  func(context.Context, p2p.NodeID) ([]byte, error) // returns a partitionSet
 	turn  chan struct{}                                     // a lock for the fields below
@@ -50,9 +50,9 @@ func newPeerProgress(call func(context.Context, p2p.NodeID) ([]byte, error)) *pe
 	return &peerProgress{call: call, turn: make(chan struct{}, 1)}
 }
 
-// of returns the standings of peers, nil for those that do not answer. An answer is never
-// older than the call, so that a peer that has just failed does not count as present.
-// Concurrent callers share a round. The map must not be changed.
+// of returns the partitions that each peer has caught up with, or nil for a peer that does not
+// respond. A result is never older than the call, so that a peer that has just failed does not
+// count as present. Concurrent callers share a round. The map must not be modified.
 func (s *peerProgress) of(peers []p2p.NodeID) map[p2p.NodeID]partitionSet {
 	came := time.Now()
 	s.turn <- struct{}{}
@@ -103,7 +103,7 @@ func (s *Service) answerCaughtUp(context.Context, p2p.NodeID, []byte) ([]byte, e
 	if s.cfg.Draining() {
 		return nil, &p2p.RemoteError{Code: "unavailable", Message: draining}
 	}
-	if s.cfg.Edge { // others must not ask their peers here, who would ask them
+	if s.cfg.Edge { // only edge nodes do this: other nodes would query one another in a loop
 		if ready, reason := s.storeReady(); !ready {
 			return nil, &p2p.RemoteError{Code: "unavailable", Message: reason}
 		}
@@ -115,7 +115,8 @@ func (s *Service) answerCaughtUp(context.Context, p2p.NodeID, []byte) ([]byte, e
 	return whole, nil
 }
 
-// whole returns the node's standing, without regard to draining and disk space.
+// completePartitions returns the partitions that the node owns and has caught up with, regardless
+// of draining and disk space.
 func (s *Service) whole() partitionSet {
 	self := s.self()
 	status := s.cfg.Store.Status()
@@ -194,18 +195,18 @@ func (s *Service) storeReady() (bool, string) {
 	return true, ""
 }
 
-// isEdge reports whether this node keeps no data, as it was told.
+// isEdge reports whether this node is configured as an edge node and stores no data.
 func (s *Service) isEdge() bool { return s.cfg.Edge && s.ringState() == "" }
 
-// reachesOwner reports whether a member of the ring is alive besides this node.
+// reachesOwner reports whether any other member of the ring is alive.
 func (s *Service) reachesOwner() bool {
 	return slices.ContainsFunc(s.cfg.Store.View().Members(), func(m ring.Member) bool {
 		return m.Node != s.self() && m.State != ring.Gone && !s.isDown(m.Node)
 	})
 }
 
-// stoodInFor reports whether another owner serves each partition with which this node has
-// to catch up, as while the others take over from one that leaves or was forgotten.
+// coveredByPeers reports whether another owner serves every partition that this node still has to
+// catch up with, for example while taking over from a node that is leaving or was forgotten.
 func (s *Service) stoodInFor() bool {
 	status := s.cfg.Store.Status()
 	lacking := slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool {
@@ -217,7 +218,7 @@ func (s *Service) stoodInFor() bool {
 	})
 }
 
-// otherOwners returns the owners of partitions that are alive, besides this node.
+// otherOwners returns the live owners of the partitions, except this node.
 func (s *Service) otherOwners(status []replica.PartitionStatus) []p2p.NodeID {
 	peers := map[p2p.NodeID]bool{}
 	for _, p := range status {
@@ -230,8 +231,7 @@ func (s *Service) otherOwners(status []replica.PartitionStatus) []p2p.NodeID {
 	return slices.Sorted(maps.Keys(peers))
 }
 
-// unspared returns the reasons why no owner of this node's partitions may be restarted
-// now.
+// restartBlockers returns the reasons why no owner of this node's partitions may be restarted now.
 func (s *Service) unspared(status []replica.PartitionStatus) []string {
 	self := s.self()
 	status = slices.DeleteFunc(slices.Clone(status), func(p replica.PartitionStatus) bool { return !slices.Contains(p.Owners, self) })
@@ -311,8 +311,8 @@ func (s *Service) nearestFirst(ctx context.Context, members []apitypes.Member) {
 	})
 }
 
-// serves asks all members, and returns those that own at least one caught-up partition.
-// A node of weight 0, or of the edge, owns nothing, but serves if it answers.
+// serves queries all members, and returns those that own at least one caught-up partition. An edge
+// node or a node of weight 0 owns nothing, but counts if it responds.
 func (s *Service) serves(members []apitypes.Member) map[p2p.NodeID]bool {
 	var peers []p2p.NodeID
 	out := map[p2p.NodeID]bool{}

@@ -8,11 +8,11 @@ import (
 	"grapevine/store/ring"
 )
 
-// statusKept is how long the answer to everybody is reused while the ring stays the same,
-// since each costs a question to every node.
+// statusTTL is how long the public status is cached while the ring stays the same, since computing
+// it takes a request to every node.
 const statusKept = time.Second
 
-// statuses has the last overview for everybody.
+// statusCache holds the last public overview.
 type statuses struct {
 	turn  chan struct{} // a lock for the fields below
 	began time.Time     // by the monotonic clock
@@ -20,8 +20,8 @@ type statuses struct {
 	last  apitypes.Overview
 }
 
-// Status implements httpapi.Inspector. Concurrent callers share the questions to the other
-// nodes, which therefore do not depend on the context of any of them.
+// Status implements httpapi.Inspector. Concurrent callers share the requests to the other nodes, so
+// these do not use any caller's context.
 func (s *Service) Status(ctx context.Context) (apitypes.Overview, error) {
 	select {
 	case s.statuses.turn <- struct{}{}:
@@ -37,7 +37,7 @@ func (s *Service) Status(ctx context.Context) (apitypes.Overview, error) {
 	return s.statuses.last, nil
 }
 
-// outlineReport leaves out what is for operators alone.
+// publicReport removes the details that are only for operators.
 func outlineReport(r report) report {
 	r.Links, r.Settings, r.Held = nil, nil, nil
 	if r.Load != nil {

@@ -24,7 +24,7 @@ type mergedRow struct {
 	at     int      // the row's index in each copy
 }
 
-// familyName returns what operators call the rows of a family.
+// familyName returns the name of a family as shown to operators.
 func familyName(f store.Family) string {
 	return cmp.Or(schema.KindOf(f).Name, fmt.Sprintf("family %d", f))
 }
@@ -138,7 +138,7 @@ func digestOf(value, key []byte) string {
 	return hex.EncodeToString(mac.Sum(nil)[:8])
 }
 
-// theRow is what the write of a row itself is called, other than those of its fields.
+// theRow is the label for a write of the row itself, as opposed to one of its fields.
 const theRow = "the row"
 
 func (m mergedRow) birth(b crdt.Birth, key []byte) apitypes.ExplainedWrite {

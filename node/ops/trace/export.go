@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// maxQueue bounds the spans that wait; more are dropped and counted.
+	// maxQueue is the maximum number of queued spans; further ones are dropped and counted.
 	maxQueue = 4096
-	// maxBatch bounds the spans of a request to the collector.
+	// maxBatch is the maximum number of spans in one request to the collector.
 	maxBatch = 512
-	// batchTime is how long a span waits for others.
+	// batchTime is how long a span waits for a batch to fill.
 	batchTime = time.Second
-	// exportTimeout bounds a request to the collector. The spans of a failed request are
-	// dropped: traces are not worth the memory to keep them.
+	// exportTimeout is the timeout for a request to the collector. The spans of a failed request
+	// are dropped: traces are not worth the memory to keep them.
 	exportTimeout = 5 * time.Second
-	// complaintPace is the minimum time between warnings about a failing collector.
+	// warningInterval is the minimum time between warnings about a failing collector.
 	complaintPace = time.Minute
 )
 
@@ -44,11 +44,11 @@ type Exporter struct {
 	http      *http.Client
 	queue     chan record
 	spans     *prometheus.CounterVec
-	complain  time.Time // no warning before this time; used by Run alone
+	complain  time.Time // earliest time for the next warning; only used by Run
 }
 
-// NewExporter returns an Exporter to the collector at an OTLP/HTTP endpoint such as
-// http://127.0.0.1:4318, in the name of a node. Run does the sending.
+// NewExporter returns an Exporter that sends a node's spans to the collector at an OTLP/HTTP
+// endpoint such as http://127.0.0.1:4318. Run does the sending.
 func NewExporter(endpoint, node string, log *slog.Logger, metrics prometheus.Registerer) *Exporter {
 	e := &Exporter{
 		url: strings.TrimRight(endpoint, "/") + "/v1/traces", node: node, log: log,
@@ -59,7 +59,7 @@ func NewExporter(endpoint, node string, log *slog.Logger, metrics prometheus.Reg
 		}, []string{"outcome"}),
 	}
 	for _, outcome := range []string{"exported", "dropped", "refused"} {
-		e.spans.WithLabelValues(outcome) // shown before the first
+		e.spans.WithLabelValues(outcome) // export the series before its first span
 	}
 	return e
 }
@@ -72,7 +72,7 @@ func (e *Exporter) add(r record) {
 	}
 }
 
-// Run sends spans until ctx ends, and then those that still wait.
+// Run sends spans until ctx ends, and then flushes the queue.
 func (e *Exporter) Run(ctx context.Context) {
 	defer e.http.CloseIdleConnections()
 	for {

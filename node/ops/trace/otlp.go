@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The parts of an ExportTraceServiceRequest that are used, in the names of OTLP's
-// JSON encoding: ids in hex, 64-bit numbers as strings.
+// The used subset of ExportTraceServiceRequest, in OTLP's JSON encoding: ids in hex, 64-bit numbers
+// as strings.
 type (
 	otlpRequest struct {
 		ResourceSpans []otlpResourceSpans `json:"resourceSpans"`

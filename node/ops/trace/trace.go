@@ -1,6 +1,6 @@
-// Package trace follows a request through the nodes that work on it: by one request id in
-// their logs, and as spans for an OpenTelemetry collector. Spans are sent as OTLP over
-// HTTP in its JSON encoding, which needs none of OpenTelemetry's libraries.
+// Package trace follows a request across the nodes that handle it, with a single request id in
+// their logs and with spans for an OpenTelemetry collector. Spans are sent as OTLP over HTTP in its
+// JSON encoding, which needs none of OpenTelemetry's libraries.
 package trace
 
 import (
@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Context is what travels with a request from node to node.
+// Context is the trace state that is propagated with a request from node to node.
 type Context struct {
 	Trace   [16]byte
 	Span    [8]byte // the caller's span
@@ -21,7 +21,7 @@ type Context struct {
 	Request string  // the id in the logs, at most MaxRequest bytes
 }
 
-// MaxRequest bounds the bytes of a request's id.
+// MaxRequest is the maximum length of a request id, in bytes.
 const MaxRequest = 64
 
 type key struct{}
@@ -64,7 +64,7 @@ type Span struct {
 	attributes []Attribute
 }
 
-// Attribute is a fact about a span, in the names of OpenTelemetry's conventions.
+// Attribute is a key-value pair on a span, named by OpenTelemetry's conventions.
 type Attribute struct {
 	Key   string
 	Value any // a string or an int, as the conventions say
@@ -85,14 +85,14 @@ func (t *Tracer) Serve(ctx context.Context, parent, request string) (context.Con
 	return t.begin(ctx, c, "request", Server)
 }
 
-// begin begins a span below c.
+// begin starts a child span of c.
 func (t *Tracer) begin(ctx context.Context, c Context, name string, kind int, attributes ...Attribute) (context.Context, *Span) {
 	s := &Span{tracer: t, parent: c.Span, Context: c, name: name, kind: kind, start: time.Now(), attributes: attributes}
 	rand.Read(s.Span[:])
 	return context.WithValue(ctx, key{}, s.Context), s
 }
 
-// End ends the span under its final name. A failure is "" or says what failed.
+// End ends the span and sets its final name. failure describes the error, or is "" on success.
 func (s *Span) End(name, failure string, attributes ...Attribute) {
 	if s == nil || s.tracer.exporter == nil || !s.Sampled {
 		return

@@ -158,7 +158,7 @@ func TestSpansThatTheCollectorDoesNotTakeAreCountedAndGivenUp(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		exporter.Run(ctx) // sends what waits
+		exporter.Run(ctx) // flushes the queue
 	}
 	for range 5000 {
 		_, span := tracer.Serve(t.Context(), "", "id")

@@ -78,8 +78,8 @@ func failure(err error) string {
 	return err.Error()
 }
 
-// seal makes the envelope: trace (16 bytes), span (8), flags (1, the last bit is
-// Sampled), request id and protocol, each with a length byte, and the request.
+// seal encodes the envelope: trace (16 bytes), span (8), flags (1, the last bit is Sampled), the
+// request id and the protocol, each with a length byte, and the request.
 func seal(c Context, protocol string, request []byte) []byte {
 	b := make([]byte, 0, 27+len(c.Request)+len(protocol)+len(request))
 	b = append(append(b, c.Trace[:]...), c.Span[:]...)
@@ -92,7 +92,7 @@ func seal(c Context, protocol string, request []byte) []byte {
 	return append(append(b, protocol...), request...)
 }
 
-// open reads an envelope. A request id that is not fit for a log is left out.
+// open decodes an envelope. A request id that is unsafe to log is dropped.
 func open(b []byte) (c Context, protocol string, request []byte, ok bool) {
 	if len(b) < 27 {
 		return c, "", nil, false

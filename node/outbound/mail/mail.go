@@ -96,7 +96,7 @@ func New(cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Send has a message sent.
+// Send queues a message for sending.
 func (s *Service) Send(ctx context.Context, m social.MailMessage) error {
 	return s.submit(ctx, task{Message: &m})
 }

@@ -9,15 +9,15 @@ import (
 	"slices"
 )
 
-// cleaned is a file without what it says besides the picture: place and time, camera,
-// programs, thumbnails, comments. What the colours mean stays.
+// cleaned is an image file without metadata: location, time, camera, software, thumbnails and
+// comments. Colour information is kept.
 type cleaned struct {
 	data        []byte
 	orientation int // see upright
 	space       colourSpace
 }
 
-// clean returns nil for a file that cannot be read to its end.
+// clean removes the metadata from a file. It returns nil if the file cannot be parsed to its end.
 func clean(kind string, file []byte) *cleaned {
 	c := &cleaned{data: make([]byte, 0, len(file)), orientation: 1}
 	whole := false
@@ -39,8 +39,8 @@ func clean(kind string, file []byte) *cleaned {
 
 func (c *cleaned) keep(b []byte) { c.data = append(c.data, b...) }
 
-// jpeg keeps the segments that belong to the picture, up to its end: phones add a second
-// picture or a film behind it.
+// jpeg keeps the segments that belong to the image, and stops at its end, because phones append a
+// second image or a video.
 func (c *cleaned) jpeg(b []byte) bool {
 	const restart, end, app, comment = 0xd0, 0xd9, 0xe0, 0xfe
 	c.keep(b[:2])
@@ -67,7 +67,7 @@ func (c *cleaned) jpeg(b []byte) bool {
 		case marker == app+1 && says("Exif\x00\x00"):
 			c.orientation = orientation(segment[10:])
 		case marker == app+2 && says("ICC_PROFILE\x00"):
-			c.space.profile = append(c.space.profile, segment[min(18, size):]...) // after the number of the part
+			c.space.profile = append(c.space.profile, segment[min(18, size):]...) // skip the sequence number
 			c.keep(segment)
 		case marker == app && says("JFIF\x00") && size == 18, marker == app+14 && says("Adobe"),
 			marker < app, marker > app+15 && marker != comment:
@@ -76,7 +76,7 @@ func (c *cleaned) jpeg(b []byte) bool {
 	}
 }
 
-// pngChunks are those that have a part in how the picture, or its animation, looks.
+// pngChunks lists the chunks that affect the appearance of the image or its animation.
 var pngChunks = []string{
 	"IHDR", "PLTE", "IDAT", "IEND", "tRNS", "gAMA", "cHRM", "sRGB", "iCCP", "cICP", "mDCV", "cLLI", "sBIT", "pHYs", "bKGD", "acTL", "fcTL", "fdAT",
 }
@@ -112,7 +112,7 @@ func pngSpace(chunks map[string][]byte) (space colourSpace) {
 	if codes := chunks["cICP"]; len(codes) == 4 {
 		return codedSpace(uint16(codes[0]), uint16(codes[1]))
 	}
-	if _, packed, ok := bytes.Cut(chunks["iCCP"], []byte{0, 0}); ok { // after its name and the method
+	if _, packed, ok := bytes.Cut(chunks["iCCP"], []byte{0, 0}); ok { // skip the name and the compression method
 		if r, err := zlib.NewReader(bytes.NewReader(packed)); err == nil {
 			if profile, err := io.ReadAll(io.LimitReader(r, maxProfile+1)); err == nil {
 				return colourSpace{profile: profile}
@@ -122,7 +122,8 @@ func pngSpace(chunks map[string][]byte) (space colourSpace) {
 	if chunks["sRGB"] != nil {
 		return space
 	}
-	// Many programs describe sRGB with these two, so what comes close to it is taken for it.
+	// Many programs describe sRGB with these two chunks, so values close to sRGB are treated as
+	// sRGB.
 	const unit = 100_000
 	if f := fields(chunks["gAMA"]); len(f) == 4 {
 		if g := unit / float64(f.next(4)); g < 10 && math.Abs(g-2.2) > 0.05 {
@@ -141,7 +142,7 @@ func pngSpace(chunks map[string][]byte) (space colourSpace) {
 	return space
 }
 
-// gif leaves out comments and what programs add, but not how often an animation repeats.
+// gif removes comments and application extensions, except for an animation's loop count.
 func (c *cleaned) gif(b []byte) bool {
 	const extension, picture, end = 0x21, 0x2c, 0x3b
 	table := func(flags byte) int { // the size of a colour table
@@ -212,7 +213,7 @@ type chunk struct {
 	data []byte
 }
 
-// webpChunks returns the parts of a WebP file that are there in full and not empty.
+// webpChunks returns the complete, non-empty chunks of a WebP file.
 func webpChunks(b []byte) []chunk { return chunksOf(b[min(12, len(b)):]) }
 
 func chunksOf(b []byte) (all []chunk) {
@@ -235,7 +236,7 @@ func appendChunk(b []byte, id string, data []byte) []byte {
 	return b
 }
 
-// riff returns a WebP file of chunks.
+// riff wraps chunks in a WebP file.
 func riff(chunks []byte) []byte {
 	return append(binary.LittleEndian.AppendUint32([]byte("RIFF"), uint32(len(chunks)+4)), append([]byte("WEBP"), chunks...)...)
 }

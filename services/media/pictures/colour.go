@@ -11,18 +11,20 @@ import (
 )
 
 const (
-	// maxProfile bounds an ICC profile that is read. Those of printing presses have a few megabytes.
+	// maxProfile is the maximum size of an ICC profile that is read. Print profiles have a few
+	// megabytes.
 	maxProfile = 8 << 20
-	// maxEmbedded bounds one that is copied to a preview. It fits into one segment of a JPEG.
+	// maxEmbedded is the maximum size of a profile that is copied to a preview. It fits into one
+	// JPEG segment.
 	maxEmbedded = 65_000
 )
 
-// colourSpace says what the numbers in a picture mean. The zero value is sRGB.
+// colourSpace defines the meaning of an image's sample values. The zero value is sRGB.
 type colourSpace struct {
 	profile []byte // ICC; if there is one, the rest is ignored
 
-	primaries *primaries            // nil: those of sRGB
-	transfer  func(float64) float64 // to linear light, in which white is 1; nil: that of sRGB
+	primaries *primaries            // nil means sRGB
+	transfer  func(float64) float64 // to linear light, in which white is 1; nil means sRGB
 }
 
 // primaries are the chromaticities (x, y) of white, red, green and blue.
@@ -33,7 +35,7 @@ var (
 	p3   = primaries{{.3127, .3290}, {.68, .32}, {.265, .69}, {.15, .06}}
 	// widePrimaries are those of ITU-T H.273 that differ visibly from sRGB, by their code.
 	widePrimaries = map[uint16]*primaries{9: {{.3127, .3290}, {.708, .292}, {.170, .797}, {.131, .046}}, 11: &p3, 12: &p3}
-	// transfers are the same for its transfer functions.
+	// transfers is the same table for transfer functions.
 	transfers = map[uint16]func(float64) float64{5: gamma(2.8), 8: gamma(1), 16: fromPQ, 18: fromHLG}
 )
 
@@ -83,8 +85,8 @@ func toneMap(luminance float64) float64 {
 	return luminance / white
 }
 
-// portable returns m with the ICC profile to embed in its JPEG or PNG. An RGB profile is passed on, so
-// that wide colours stay. Any other colour space is converted to sRGB.
+// portable returns m with the ICC profile to embed in its JPEG or PNG. An RGB profile is kept, to
+// preserve wide-gamut colours. Any other colour space is converted to sRGB.
 func (c colourSpace) portable(m image.Image) (image.Image, []byte) {
 	switch m.(type) {
 	case *image.Gray, *image.Gray16, *image.CMYK:
@@ -106,7 +108,8 @@ func profileSpace(profile []byte) string {
 // transform converts the channels of a pixel, from 0 to 1, to sRGB in the first three.
 type transform func(channels *[4]float64)
 
-// toSRGB returns m in sRGB. Like a browser, it ignores a profile that is damaged or does not fit the picture.
+// toSRGB returns m in sRGB. Like a browser, it ignores a profile that is damaged or does not match
+// the image.
 func (c colourSpace) toSRGB(m image.Image) (converted image.Image) {
 	defer func() {
 		if recover() != nil { // the ICC library panics on some damaged profiles
@@ -220,8 +223,8 @@ func profileTransform(profile []byte) transform {
 	}
 }
 
-// sizesAreTrue reports whether the tags, curves and tables of a profile are no larger than the profile.
-// The ICC library allocates what they claim before it reads them.
+// sizesAreValid reports whether the tags, curves and tables of a profile are no larger than the
+// profile. The ICC library allocates their declared sizes before it reads them.
 func sizesAreTrue(profile []byte) bool {
 	const header, entry = 132, 12
 	number := func(b []byte, at int) int {

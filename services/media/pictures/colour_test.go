@@ -18,7 +18,7 @@ import (
 	"grapevine/services/media/pictures"
 )
 
-// The pictures of these tests are brick red on the left and nearly black on the right.
+// The test images are brick red on the left and nearly black on the right.
 var brick, dark = color.NRGBA{200, 90, 60, 255}, color.NRGBA{20, 20, 20, 255}
 
 func near(a, b color.Color) bool {
@@ -49,7 +49,8 @@ func pixels(file []byte) image.Image {
 	return must(m, err)
 }
 
-// Each has 32 × 16 pixels. In those named frame, that is the first frame, at (16, 8) on a canvas of 64 × 32.
+// Each image has 32 × 16 pixels. In files named frame, that is the size of the first frame, at
+// (16, 8) on a canvas of 64 × 32.
 func TestAnAvatarLooksLikeTheUpload(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"lossy.webp", "subsampled.jpg", "cmyk.jpg", "linear.png", "frame.gif", "frame.webp"} {
@@ -130,7 +131,8 @@ func TestAProfileIsPassedOnAndAppliedToTheBlurHash(t *testing.T) {
 	}
 }
 
-// ImageMagick makes each upload, and says what it, its preview and its avatar look like in sRGB.
+// ImageMagick creates each upload, and reports the sRGB colours of the upload, its preview and its
+// avatar.
 func TestAnIndependentDecoderSeesTheSameColours(t *testing.T) {
 	t.Parallel()
 	magick, err := exec.LookPath("convert-im6")

@@ -14,8 +14,9 @@ import (
 	"golang.org/x/image/webp"
 )
 
-// formats are the decoders that run in a node. With image.Decode, a file would choose among all
-// that the program has. Of an animation, decode returns the first frame on the whole canvas.
+// formats holds the decoders that run inside the node. With image.Decode, a file could select any
+// decoder linked into the program. For an animation, decode returns the first frame on the full
+// canvas.
 var formats = map[string]struct {
 	measure func(io.Reader) (image.Config, error)
 	decode  func(file []byte) (image.Image, error)
@@ -32,7 +33,7 @@ func decodeJPEG(file []byte) (image.Image, error) {
 	return m, err
 }
 
-// isUnsupported reports whether err is about a valid file that no decoder here reads.
+// isUnsupported reports whether err means that the file is valid but no decoder supports it.
 func isUnsupported(err error) bool { return errors.As(err, new(oddjpeg.UnsupportedError)) }
 
 func decodePNG(file []byte) (image.Image, error) { return png.Decode(bytes.NewReader(file)) }
@@ -72,10 +73,11 @@ func decodeWebP(file []byte) (image.Image, error) {
 	return onCanvas(frame, at, canvas)
 }
 
-// firstFrame returns the first frame of a WebP file as a file of its own, and its place on the canvas.
+// firstFrame returns the first frame of a WebP file as a separate file, and its position on the
+// canvas.
 func firstFrame(file []byte) (still []byte, at image.Point) {
 	const (
-		frameHeader = 16 // place, size and time
+		frameHeader = 16 // position, size and duration
 		hasAlpha    = 0x10
 	)
 	chunks := webpChunks(file)
@@ -107,7 +109,7 @@ func firstFrame(file []byte) (still []byte, at image.Point) {
 
 var errOutsideCanvas = errors.New("its first frame is larger than the image")
 
-// onCanvas returns a frame at its place on a transparent canvas, as browsers show it.
+// onCanvas draws a frame at its position on a transparent canvas, as browsers do.
 func onCanvas(frame image.Image, at image.Point, canvas image.Config) (image.Image, error) {
 	whole, b := image.Rect(0, 0, canvas.Width, canvas.Height), frame.Bounds()
 	place := image.Rectangle{at, at.Add(b.Size())}
@@ -122,8 +124,8 @@ func onCanvas(frame image.Image, at image.Point, canvas image.Config) (image.Ima
 	return m, nil
 }
 
-// expandRange converts samples from the limited range of video (16 to 235), which lossy WebP has, to
-// the full range that image.YCbCr stands for.
+// expandRange converts samples from the limited video range (16 to 235), which lossy WebP uses, to
+// the full range that image.YCbCr assumes.
 func expandRange(m *image.YCbCr) {
 	var luma, chroma [256]uint8
 	for v := range 256 {

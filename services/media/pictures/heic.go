@@ -23,7 +23,7 @@ const (
 	minStride   = 64
 )
 
-// decodeHEIC returns the picture with its transparency, which the decoder leaves out.
+// decodeHEIC returns the image with its transparency, which the decoder drops.
 func (h *heif) decodeHEIC(decode Decoder) (image.Image, error) {
 	m, err := h.decodeItem(decode, h.primary)
 	if err != nil || h.alpha == 0 {
@@ -51,9 +51,9 @@ func (h *heif) decodeHEIC(decode Decoder) (image.Image, error) {
 	return m, nil
 }
 
-// decodeItem decodes an item of a HEIC file. In a copy that is upside down the freed pixels are in the
-// last row, so a second decoding has them. A large picture is not worth that time, and takes them from
-// the row below.
+// decodeItem decodes an item of a HEIC file. To recover the pixels that free overwrote, it also
+// decodes a flipped copy, in which the damage is in the last row. For a large image that takes too
+// long, so it copies them from the row below.
 func (h *heif) decodeItem(decode Decoder, item uint32) (*image.RGBA, error) {
 	const worthDecodingTwice = 2 << 20 // pixels
 	width, height := largest(h.of(item))
@@ -76,21 +76,21 @@ func (h *heif) decodeItem(decode Decoder, item uint32) (*image.RGBA, error) {
 
 var be = binary.BigEndian
 
-// version1 is the header of a box whose ids of items have four bytes.
+// version1 is the header of a box with four-byte item ids.
 const version1 = 1 << 24
 
-// The bytes of an HEVC configuration that end in the chroma format (0 for grey, 3 for 4:4:4), and in the bits
-// of a sample beyond 8.
+// Offsets in an HEVC configuration of the bytes whose low bits hold the chroma format (0 for grey,
+// 3 for 4:4:4) and the bit depth minus 8.
 const chromaFormat, extraBits = 16, 17
 
-// needsGrid reports whether a picture with an HEVC configuration is decoded correctly only as a tile. Grey of
-// 8 bits is not: the decoder fails on such tiles.
+// needsGrid reports whether an image with this HEVC configuration is decoded correctly only as a
+// tile. It is false for 8-bit grey, because the decoder fails on such tiles.
 func needsGrid(hvcC []byte) bool {
 	return len(hvcC) > extraBits && (hvcC[chromaFormat]&3 != 0 || hvcC[extraBits]&7 != 0)
 }
 
-// showing returns a file whose picture has the pixels of an item, without its cropping, rotation
-// and mirroring; or else upside down.
+// withPrimary returns a file whose primary image is the given item, without its cropping, rotation
+// and mirroring. If flipped is set, the image is upside down.
 func (h *heif) showing(item uint32, flipped bool) []byte {
 	file := bytes.Clone(h.file)
 	described := metaBoxes(file)
@@ -112,7 +112,7 @@ func (h *heif) showing(item uint32, flipped bool) []byte {
 	}
 	const newItem = 0xfffe
 	grid := item
-	if needsGrid(find(h.of(item), "hvcC")) { // it becomes the only tile of a new one
+	if needsGrid(find(h.of(item), "hvcC")) { // make it the only tile of a new grid
 		grid = newItem
 	}
 	width, height := largest(h.of(item))
@@ -140,8 +140,8 @@ func (h *heif) showing(item uint32, flipped bool) []byte {
 	return appendBox(appendBox(file[:at:at], "free", layout), "meta", meta)
 }
 
-// propertiesShowing returns the properties for showing. They make the decoder return 4:4:4, in rows of at
-// least minStride.
+// primaryProperties returns the properties for withPrimary. They make the decoder return 4:4:4, in
+// rows of at least minStride.
 func (h *heif) propertiesShowing(item, grid uint32, flipped bool) []byte {
 	const wideIndexes = 1 // a flag
 	var ipco []byte
@@ -175,7 +175,8 @@ func (h *heif) propertiesShowing(item, grid uint32, flipped bool) []byte {
 	return appendBox(appendBox(nil, "ipco", ipco), "ipma", ipma)
 }
 
-// listShowing returns a list of items that has the grid, and hides none: a hidden one cannot be the picture.
+// primaryItemList returns an item list that includes the grid and hides no item, since a hidden
+// item cannot be the primary image.
 func listShowing(iinf fields, item, grid uint32) []byte {
 	countSize, _ := iinf.header()
 	iinf.next(countSize)
@@ -193,8 +194,8 @@ func listShowing(iinf fields, item, grid uint32) []byte {
 	return list
 }
 
-// withLocation returns a table of locations that begins with one more item. The header of the table says how
-// many bytes each field has.
+// withLocation returns a location table with one more item at the start. The table's header gives
+// the size of each field.
 func withLocation(iloc fields, item uint32, offset, length int) []byte {
 	if len(iloc) < 6 {
 		return iloc
@@ -217,11 +218,11 @@ func withLocation(iloc fields, item uint32, offset, length int) []byte {
 			table = append(table, byte(n>>(8*(size-1))))
 		}
 	}
-	put(idSize, int(rest.next(int(idSize)))+1) // how many there are
+	put(idSize, int(rest.next(int(idSize)))+1) // item count
 	put(idSize, int(item))
 	put(methodSize+2, 0) // in this file
 	put(baseSize, base)
-	put(2, 1) // in one piece
+	put(2, 1) // one extent
 	put(indexSize, 0)
 	put(offsetSize, offset)
 	put(lengthSize, length)

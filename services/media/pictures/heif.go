@@ -15,25 +15,26 @@ import (
 	"grapevine/services/social"
 )
 
-// The media types of what phones make. Both are HEIF files, and become JPEG, or PNG if they have
-// transparent parts.
+// The media types of phone photos. Both are HEIF files, and are converted to JPEG, or to PNG if
+// they have transparency.
 //
-// Another process converts them. Their decoders are WebAssembly, which Go cannot interrupt: in a
-// node, each garbage collection would stop all requests until the picture is done, and a file
-// that lies about its size could take gigabytes.
+// The conversion runs in a separate process. The decoders are WebAssembly, which Go cannot preempt:
+// inside a node, each garbage collection would stall all requests until the image is decoded, and a
+// file with a false size could use gigabytes.
 const (
 	HEIC = "image/heic"
 	AVIF = "image/avif"
 )
 
-// Bounds of a converter. Its memory is counted in addresses, of which it uses a part.
+// Limits of a converter process. The memory limit applies to its address space, of which it uses
+// only a part.
 const (
 	convertTime       = time.Minute
 	convertMemory     = 768 << 20
 	convertPixelBytes = 64
 )
 
-// convert returns a HEIF file in a type that prepare reads.
+// convert converts a HEIF file to a type that prepare reads.
 func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (converted []byte, as string, err error) {
 	if len(s.converter) == 0 {
 		return nil, "", social.InvalidField("file", "is %s, which this node cannot convert; send it as JPEG", kind)
@@ -56,7 +57,7 @@ func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (conv
 	}
 	memory := convertMemory + convertPixelBytes*width*height
 	converter := exec.CommandContext(ctx, s.converter[0], slices.Concat(s.converter[1:], []string{kind, strconv.Itoa(memory)})...)
-	converter.Stdin, converter.Env = bytes.NewReader(data), []string{} // that of a node has secrets
+	converter.Stdin, converter.Env = bytes.NewReader(data), []string{} // the node's environment contains secrets
 	converted, err = converter.Output()
 	switch {
 	case errors.As(err, new(*exec.ExitError)):
@@ -69,7 +70,7 @@ func (s *Studio) convert(ctx context.Context, kind string, file io.Reader) (conv
 	return converted, JPEG, nil
 }
 
-// prepareHEIF is Prepare for a picture that has to be converted. They take turns.
+// prepareHEIF is Prepare for an image that needs conversion. Conversions run one at a time.
 func (s *Studio) prepareHEIF(ctx context.Context, kind string, file io.Reader, side int) (Picture, error) {
 	if err := s.converting.Acquire(ctx, 1); err != nil {
 		return Picture{}, fmt.Errorf("wait for other images: %w", err)
@@ -84,11 +85,11 @@ func (s *Studio) prepareHEIF(ctx context.Context, kind string, file io.Reader, s
 	return s.Prepare(ctx, kind, bytes.NewReader(converted), side)
 }
 
-// Decoder is that of HEIC or of AVIF.
+// Decoder decodes HEIC or AVIF.
 type Decoder func(io.Reader) (image.Image, error)
 
-// Convert is what a converter does, given the decoder of a type: it writes the picture upright, with
-// its colour profile and nothing else.
+// Convert implements the converter process, given the decoder for a type. It writes the image
+// upright, with its colour profile and no other metadata.
 func Convert(w io.Writer, r io.Reader, kind string, decode Decoder) error {
 	file, err := io.ReadAll(r)
 	if err != nil {
@@ -111,15 +112,15 @@ func Convert(w io.Writer, r io.Reader, kind string, decode Decoder) error {
 	return err
 }
 
-// transformed crops, rotates and mirrors a picture as its properties say.
+// transformed crops, rotates and mirrors an image according to its properties.
 func transformed(m image.Image, properties []box) image.Image {
 	for _, p := range properties {
 		switch f := fields(p.content); p.kind {
 		case "clap":
 			m = cropped(m, f)
-		case "irot": // quarters, anticlockwise
+		case "irot": // quarter turns, anticlockwise
 			m = upright(m, [...]int{1, 8, 3, 6}[f.next(1)&3])
-		case "imir": // top with bottom, or left with right
+		case "imir": // swaps top and bottom, or left and right
 			m = upright(m, [...]int{4, 2}[f.next(1)&1])
 		}
 	}

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// heif is the structure of a HEIF file (ISO/IEC 23008-12). A file has items: the picture, its tiles,
-// thumbnails, alpha and depth maps. Each refers to some of the file's properties.
+// heif is the structure of a HEIF file (ISO/IEC 23008-12). A file has items: the image, its tiles,
+// thumbnails, and alpha and depth maps. Each refers to some of the file's properties.
 type heif struct {
 	file           []byte
-	primary, alpha uint32 // the picture and its transparency, 0 if it has none
+	primary, alpha uint32 // the items of the image and of its alpha channel; alpha is 0 if there is none
 	premultiplied  bool
 	properties     []box
 	associations   map[uint32][]int // indexes of properties, by item
@@ -22,7 +22,7 @@ type box struct {
 	content []byte
 }
 
-// boxes returns the boxes that b has in full.
+// boxes returns the complete boxes in b.
 func boxes(b []byte) (all []box) {
 	for len(b) >= 8 {
 		size, header := uint64(binary.BigEndian.Uint32(b)), uint64(8)
@@ -41,7 +41,7 @@ func boxes(b []byte) (all []box) {
 	return all
 }
 
-// maxBoxes bounds the boxes that are read in one box, and the items of a file.
+// maxBoxes is the maximum number of child boxes read from one box, and of items in a file.
 const maxBoxes = 1 << 14
 
 // find returns the content of the first box of a kind, nil if there is none.
@@ -56,7 +56,7 @@ func appendBox(b []byte, kind string, content []byte) []byte {
 	return append(append(binary.BigEndian.AppendUint32(b, uint32(len(content)+8)), kind...), content...)
 }
 
-// fields is what is left to read of a box.
+// fields is the unread content of a box.
 type fields []byte
 
 // next reads a number of up to four bytes. Past the end it returns 0.
@@ -69,7 +69,7 @@ func (f *fields) next(size int) (n uint32) {
 	return n
 }
 
-// header reads the version and flags of a box, and returns how many bytes its ids of items have.
+// header reads the version and flags of a box, and returns the size of its item ids in bytes.
 func (f *fields) header() (idSize int, flags uint32) {
 	if version := f.next(1); version > 0 {
 		return 4, f.next(3)
@@ -137,7 +137,7 @@ func (h *heif) kind() string {
 	return HEIC
 }
 
-// largest returns the size of the largest among some properties.
+// largest returns the largest image size among the properties.
 func largest(properties []box) (width, height int) {
 	for _, p := range properties {
 		f := fields(p.content)
@@ -149,7 +149,7 @@ func largest(properties []box) (width, height int) {
 	return width, height
 }
 
-// colours returns the colour space of the picture.
+// colours returns the colour space of the image.
 func (h *heif) colours() (space colourSpace) {
 	var profile []byte
 	for _, p := range h.of(h.primary) {

@@ -7,13 +7,13 @@ import (
 	"io"
 )
 
-// measured is the size of a picture, and the memory that a pixel takes while it is prepared.
+// dimensions holds the size of an image, and the memory needed per pixel to process it.
 type measured struct {
 	image.Config
 	bytes int
 }
 
-// measure reads the beginning of a file, and leaves it at its start.
+// measure reads the header of a file, and seeks back to the start.
 func measure(kind string, file io.ReadSeeker) (m measured, err error) {
 	if m.Config, err = formats[kind].measure(file); err != nil {
 		return m, err
@@ -33,8 +33,8 @@ func measure(kind string, file io.ReadSeeker) (m measured, err error) {
 	return m, err
 }
 
-// jpegBytes returns the memory that a pixel of a JPEG takes: a byte for each of its samples,
-// twice if it is turned, and four more if the samples come bit by bit (progressive).
+// jpegBytes returns the memory needed per pixel of a JPEG: one byte per sample, doubled if the
+// image is rotated, and four more if it is progressive.
 func jpegBytes(file io.ReadSeeker) (int, error) {
 	if _, err := file.Seek(2, io.SeekStart); err != nil {
 		return 0, err
@@ -45,7 +45,7 @@ func jpegBytes(file io.ReadSeeker) (int, error) {
 			return 0, err
 		}
 		if head[0] == 0xff {
-			continue // before a marker there may be several
+			continue // several may precede a marker
 		}
 		if _, err := io.ReadFull(file, head[1:3]); err != nil {
 			return 0, err
@@ -66,8 +66,8 @@ func jpegBytes(file io.ReadSeeker) (int, error) {
 	}
 }
 
-// sampleBytes reads the header of a frame: precision, height and width, then 3 bytes for each
-// component, the second of which says how often it is sampled.
+// sampleBytes reads a frame header: precision, height and width, then 3 bytes per component, the
+// second of which holds its sampling factors.
 func sampleBytes(frame []byte, progressive bool) int {
 	samples, most := 0, 1
 	// Unusual subsampling is decoded to a sample of each component for every pixel.

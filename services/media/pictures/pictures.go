@@ -1,9 +1,8 @@
-// Package pictures gets pictures that people upload ready to be shown: upright, without
-// what they tell besides (place, time, camera), with a preview and a BlurHash. It says what
-// other files are.
+// Package pictures prepares uploaded images for display. It rotates them upright, removes metadata
+// (location, time, camera), and creates a preview and a BlurHash.
 //
-// A picture is refused before memory is spent if it would unpack to too many pixels, and the
-// pictures at work at once share a bounded amount of memory.
+// An image that would decode to too many pixels is rejected before memory is allocated, and
+// concurrent images share a fixed memory budget.
 package pictures
 
 import (
@@ -27,7 +26,7 @@ import (
 	"grapevine/services/social"
 )
 
-// The media types of pictures that browsers show.
+// The image types that browsers display.
 const (
 	JPEG = "image/jpeg"
 	PNG  = "image/png"
@@ -35,32 +34,33 @@ const (
 	WebP = "image/webp"
 )
 
-// PreviewSide bounds the width and the height of a preview.
+// PreviewSide is the maximum width and height of a preview.
 const PreviewSide = 800
 
 const (
-	quality        = 92 // of a JPEG that had to be turned or converted
+	quality        = 92 // for a JPEG that had to be rotated or converted
 	previewQuality = 80
-	// smallBytes is up to which size a picture that fits into a preview needs none.
+	// smallBytes is the file size up to which an image within the preview dimensions needs no
+	// preview.
 	smallBytes = 256 << 10
-	// pixelBytes is the memory for a pixel of the largest picture. Where a format needs more,
-	// the most pixels are fewer.
+	// pixelBytes is the memory budget per pixel of the largest image. Formats that need more have a
+	// lower pixel limit.
 	pixelBytes = 6
-	hashSide   = 64 // of the picture that a BlurHash is made from
+	hashSide   = 64 // size of the image from which a BlurHash is computed
 )
 
-// Picture is a picture that is ready to be shown.
+// Picture is an image that is ready for display.
 type Picture struct {
 	Type          string
 	Data          []byte
 	Width, Height int
 	BlurHash      string
-	// Preview is nil if the picture is small enough to be its own.
+	// Preview is nil if the image is small enough to be its own preview.
 	Preview     []byte
 	PreviewType string
 }
 
-// Studio prepares pictures. It is safe for concurrent use.
+// Processor prepares images. It is safe for concurrent use.
 type Studio struct {
 	pixels int
 	memory int64
@@ -70,15 +70,15 @@ type Studio struct {
 	converting *semaphore.Weighted
 }
 
-// New returns a Studio for pictures of up to so many pixels. Converter is the command that calls
-// Convert; it gets the type of a picture and the bytes of memory that it may use as further
-// arguments. Without one, HEIC and AVIF are refused.
+// New returns a Processor for images of up to the given number of pixels. converter is the command
+// that calls Convert; the image type and its memory limit in bytes are appended as arguments.
+// Without a converter, HEIC and AVIF are rejected.
 func New(pixels int, converter ...string) *Studio {
 	memory := int64(pixels) * pixelBytes
 	return &Studio{pixels: pixels, memory: memory, room: semaphore.NewWeighted(memory), converter: converter, converting: semaphore.NewWeighted(1)}
 }
 
-// Reads reports whether Prepare reads a type of pictures.
+// Supports reports whether Prepare supports an image type.
 func Reads(kind string) bool {
 	switch kind {
 	case JPEG, PNG, GIF, WebP, HEIC, AVIF:
@@ -87,9 +87,9 @@ func Reads(kind string) bool {
 	return false
 }
 
-// Prepare reads a picture of one of the types above. The file must fit into memory. If
-// others are at work, it waits for its turn until ctx ends. Side, if it is not 0, bounds the
-// width and height of the result, which then has no preview and does not move.
+// Prepare processes an image of a supported type. The file must fit into memory. If other images
+// are being processed, it waits for its turn until ctx ends. side, if not 0, is the maximum width
+// and height of the result, which then has no preview and is not animated.
 func (s *Studio) Prepare(ctx context.Context, kind string, file io.ReadSeeker, side int) (Picture, error) {
 	if kind == HEIC || kind == AVIF {
 		return s.prepareHEIF(ctx, kind, file, side)
@@ -104,7 +104,7 @@ func (s *Studio) Prepare(ctx context.Context, kind string, file io.ReadSeeker, s
 	if most := min(s.pixels, int(s.memory)/m.bytes); m.Width > most/m.Height {
 		return Picture{}, tooManyPixels(m.Width, m.Height, most)
 	}
-	// No more are at work than there are processors.
+	// Process at most one image per CPU at a time.
 	need := max(int64(m.Width)*int64(m.Height)*int64(m.bytes), s.memory/int64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
 	if err := s.room.Acquire(ctx, need); err != nil {
 		return Picture{}, fmt.Errorf("wait for other images: %w", err)
@@ -158,7 +158,7 @@ func prepare(kind string, file []byte, side int) (Picture, error) {
 	return p, err
 }
 
-// encode encodes a picture as PNG if it is lossless or has transparent parts, else as JPEG.
+// encode encodes an image as PNG if it is lossless or has transparency, and otherwise as JPEG.
 func encode(m image.Image, space colourSpace, lossless bool, quality int) (file []byte, kind string, err error) {
 	m, profile := space.portable(m)
 	var b bytes.Buffer
@@ -169,7 +169,7 @@ func encode(m image.Image, space colourSpace, lossless bool, quality int) (file 
 		}
 		return slices.Insert(b.Bytes(), header, pngProfile(profile)...), PNG, nil
 	}
-	const header = 2 // the marker of the start
+	const header = 2 // the start-of-image marker
 	if err := jpeg.Encode(&b, m, &jpeg.Options{Quality: quality}); err != nil {
 		return nil, "", err
 	}
@@ -197,13 +197,13 @@ func pngProfile(profile []byte) []byte {
 	}
 	b := bytes.NewBufferString("iCCP" + "ICC\x00\x00") // its name and the method of compression
 	packer := zlib.NewWriter(b)
-	_, _ = packer.Write(profile) // a buffer takes everything
+	_, _ = packer.Write(profile) // writing to a buffer cannot fail
 	_ = packer.Close()
 	chunk := append(binary.BigEndian.AppendUint32(nil, uint32(b.Len()-4)), b.Bytes()...)
 	return binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(b.Bytes()))
 }
 
-// hash returns the BlurHash of a picture, with more detail along its longer side.
+// hash returns the BlurHash of an image, with more detail along its longer side.
 func hash(m image.Image, space colourSpace) (string, error) {
 	x, y := 4, 3
 	if b := m.Bounds(); b.Dy() > b.Dx() {

@@ -14,9 +14,9 @@ import (
 	"grapevine/services/social"
 )
 
-// Each file in testdata is a white picture of 32 × 16 pixels, red in its upper left quarter and
-// green in the lower right, as phones and programs save it: lying on its side, or moving, and
-// with the word Secret in its metadata.
+// Each file in testdata is a white image of 32 × 16 pixels, red in its upper left quarter and
+// green in the lower right. They are saved as phones and programs save them: rotated or animated,
+// and with the word Secret in their metadata.
 func TestPicturesComeOutUprightAndWithoutMetadata(t *testing.T) {
 	t.Parallel()
 	studio := pictures.New(10_000)
@@ -64,11 +64,11 @@ func TestAPictureThatWouldUnpackToTooMuchIsRefusedByItsHeader(t *testing.T) {
 	}
 }
 
-// The largest pictures that many phones take: time and memory of an upload.
+// Measures the time and memory of an upload of the largest size that many phones produce.
 func BenchmarkAPhotoOf48Megapixels(b *testing.B) {
 	m := image.NewYCbCr(image.Rect(0, 0, 8000, 6000), image.YCbCrSubsampleRatio420)
 	for i := range m.Y {
-		m.Y[i] = byte(i%8000/32 + i/8000/16) // no flat area, which would be read faster
+		m.Y[i] = byte(i%8000/32 + i/8000/16) // no flat areas, which would decode faster
 	}
 	var photo bytes.Buffer
 	if err := jpeg.Encode(&photo, m, nil); err != nil {
@@ -83,7 +83,7 @@ func BenchmarkAPhotoOf48Megapixels(b *testing.B) {
 	}
 }
 
-// FuzzPrepare looks for files that end the process, and for results that cannot be read.
+// FuzzPrepare looks for files that crash the process, and for results that cannot be decoded.
 func FuzzPrepare(f *testing.F) {
 	files, _ := filepath.Glob("testdata/*.*")
 	for _, name := range files {

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/image/draw"
 )
 
-// shrink returns a picture that fits into a square, m itself if it does.
+// shrink scales an image down to fit into a square. It returns m if it already fits.
 func shrink(m image.Image, side int) image.Image {
 	b := m.Bounds()
 	scale := float64(side) / float64(max(b.Dx(), b.Dy()))
@@ -27,8 +27,8 @@ func shrink(m image.Image, side int) image.Image {
 	return small
 }
 
-// average returns a picture with one pixel for each square of by × by, their mean. Only a strip
-// of m is converted at a time: as a whole, it would take much more memory than m.
+// average replaces each square of by × by pixels with their mean. It converts one strip of m at a
+// time, because converting all of it would take much more memory than m.
 func average(m image.Image, by int) image.Image {
 	b := m.Bounds()
 	out := image.NewRGBA(image.Rect(0, 0, (b.Dx()+by-1)/by, (b.Dy()+by-1)/by))

@@ -6,8 +6,8 @@ import (
 	"image/draw"
 )
 
-// orientation returns the orientation that EXIF data, which is a TIFF file, gives: 1 for
-// upright, or what upright expects.
+// orientation returns the orientation in EXIF data, which is in TIFF format: 1 if the image is
+// upright, or another value that upright accepts.
 func orientation(exif []byte) int {
 	if len(exif) < 8 {
 		return 1
@@ -21,7 +21,7 @@ func orientation(exif []byte) int {
 	if at+2 > uint64(len(exif)) {
 		return 1
 	}
-	// Only the first directory is about the picture. The next is about its thumbnail.
+	// Only the first directory describes the image. The next describes its thumbnail.
 	end := min(at+2+entry*uint64(order.Uint16(exif[at:])), uint64(len(exif)))
 	for rest := exif[at+2 : end]; len(rest) >= entry; rest = rest[entry:] {
 		if o := int(order.Uint16(rest[8:])); order.Uint16(rest) == tag && o >= 1 && o <= 8 {
@@ -31,7 +31,7 @@ func orientation(exif []byte) int {
 	return 1
 }
 
-// upright returns a picture as it is meant to be seen, given its orientation in EXIF, 1 to 8.
+// upright rotates and mirrors an image according to its EXIF orientation, 1 to 8.
 func upright(m image.Image, o int) image.Image {
 	if o == 1 {
 		return m
@@ -78,7 +78,7 @@ func upright(m image.Image, o int) image.Image {
 	return upright(plain, o)
 }
 
-// turnedRatio returns how the colours of a picture are sampled when it is turned.
+// rotatedRatio returns the chroma subsampling of an image after rotation.
 func turnedRatio(r image.YCbCrSubsampleRatio, o int) (turned image.YCbCrSubsampleRatio, known bool) {
 	switch r {
 	case image.YCbCrSubsampleRatio444, image.YCbCrSubsampleRatio420:
@@ -97,9 +97,10 @@ func turnedRatio(r image.YCbCrSubsampleRatio, o int) (turned image.YCbCrSubsampl
 	return r, o < 5
 }
 
-// turnPlane turns w × h pixels of size bytes each.
+// rotatePlane rotates w × h pixels of size bytes each.
 func turnPlane(pix []byte, stride, w, h, size, o int) []byte {
-	// Where the first pixel goes, and how far from it the next in its row and column do.
+	// The destination of the first pixel, and the offsets to the next pixel in its row and in its
+	// column.
 	to := [...][3]int{
 		2: {w - 1, -1, w}, 3: {w*h - 1, -1, -w}, 4: {w * (h - 1), 1, -w},
 		5: {0, h, 1}, 6: {h - 1, h, -1}, 7: {w*h - 1, -h, -1}, 8: {h * (w - 1), -h, 1},

@@ -14,12 +14,12 @@ import (
 // Span is a range of a file.
 type Span struct{ From, Size int64 }
 
-// ErrUnclear is returned for a film that has such tracks, but does not say in tables where they lie.
+// ErrUnclear is returned for a video that has data tracks, but no tables that locate them.
 var ErrUnclear = errors.New("recordings: a track cannot be found")
 
-// DataTracks returns where a film has tracks that are neither pictures nor sound. Cameras and drones
-// record their way in such tracks, as data or as subtitles. They are known only when the whole file
-// is there, since most cameras write at its end where everything lies.
+// DataTracks returns the byte ranges of a video's tracks that are neither video nor audio. Cameras
+// and drones record their route in such tracks, as data or as subtitles. It needs the whole file,
+// since most cameras write the index at the end.
 func DataTracks(kind string, r io.ReadSeeker) ([]Span, error) {
 	if !isMP4(kind) {
 		return nil, nil
@@ -35,7 +35,7 @@ func DataTracks(kind string, r io.ReadSeeker) ([]Span, error) {
 	return f.dataTracks, nil
 }
 
-// Blank returns what r has, with zeros in some spans, which are in order.
+// Blank returns the content of r with the given spans zeroed. The spans must be in order.
 func Blank(r io.Reader, spans []Span) io.Reader {
 	at := int64(0)
 	return &cleaner{r: bufio.NewReaderSize(r, peekBytes), next: func(r *bufio.Reader) (part, error) {
@@ -55,22 +55,22 @@ func Blank(r io.Reader, spans []Span) io.Reader {
 	}}
 }
 
-// within has the boxes that lead to the tracks, and the box that each is in.
+// parentBox maps each box on the path to the tracks to its parent.
 var within = map[string]string{
 	"moof": "", "moov": "", "trak": "moov", "mdia": "trak", "hdlr": "mdia", "minf": "mdia", "stbl": "minf",
 	"stsz": "stbl", "stsc": "stbl", "stco": "stbl", "co64": "stbl",
 }
 
-// film finds tracks.
+// trackFinder locates data tracks.
 type film struct {
 	*source
 	fragments  bool
-	others     bool // there are tracks besides pictures and sound
+	others     bool // there are tracks other than video and audio
 	dataTracks []Span
 }
 
-// read reads the boxes in another one. Track has those of the present track, by their names. What
-// cannot be read has no tracks, neither here nor in a browser.
+// read reads the children of a box. track holds the boxes of the current track, by name. An
+// unreadable box has no tracks, here as in a browser.
 func (f *film) read(in box, track map[string]box) error {
 	for b := range f.boxes(in) {
 		if parent, ok := within[b.name]; !ok || parent != in.name {
@@ -97,10 +97,10 @@ func (f *film) read(in box, track map[string]box) error {
 	return nil
 }
 
-// maxTable bounds the bytes of a table: a sample a millisecond for an hour.
+// maxTable is the maximum size of a table in bytes: one sample per millisecond for an hour.
 const maxTable = 16 << 20
 
-// table returns the numbers of a table, behind its version.
+// table returns the numbers in a table, after its version.
 func (f *film) table(b box) ([]uint32, error) {
 	if b.to-b.from > maxTable {
 		return nil, fmt.Errorf("%w: its table %s has %d MiB", ErrUnclear, b.name, (b.to-b.from)>>20)
@@ -116,8 +116,8 @@ func (f *film) table(b box) ([]uint32, error) {
 	return numbers, nil
 }
 
-// locate adds where a track lies, unless it is pictures or sound: chunks of samples, whose numbers
-// and sizes have tables of their own.
+// locate adds the spans of a track, unless it is video or audio. The spans are chunks of samples;
+// separate tables give the number and sizes of the samples.
 func (f *film) locate(track map[string]box) error {
 	handler, err := f.table(track["hdlr"])
 	if err != nil || len(handler) < 2 {
@@ -143,7 +143,7 @@ func (f *film) locate(track map[string]box) error {
 		return ErrUnclear
 	}
 	equal, sizes := int64(sizes[0]), sizes[2:]
-	samples := int64(0) // in each of the present chunks
+	samples := int64(0) // per chunk in the current run
 	for n := 1; len(chunks) >= wide; n++ {
 		from := int64(chunks[0])
 		if wide == 2 {

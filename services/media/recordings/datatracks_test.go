@@ -12,7 +12,7 @@ import (
 	"grapevine/services/media/recordings"
 )
 
-// mp4Box returns a box of MP4.
+// mp4Box returns an MP4 box.
 func mp4Box(name string, content ...[]byte) []byte {
 	all := slices.Concat(content...)
 	return slices.Concat(numbers(uint32(len(all)+8)), []byte(name), all)
@@ -37,7 +37,7 @@ func track(handler string, sizes, chunks []uint32) []byte {
 	))
 }
 
-// A drone has written its places between the pictures, and says at the end where all of it lies.
+// A drone has written its positions between the frames, and the index at the end.
 func TestDataTracksAreBlank(t *testing.T) {
 	t.Parallel()
 	film := mp4Box("mdat", []byte("PICTURE1 48.8N 2.2E PICTURE2 48.9N "))

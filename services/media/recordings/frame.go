@@ -10,11 +10,12 @@ import (
 	"time"
 )
 
-// frameTime bounds how long ffmpeg may take for a frame.
+// frameTime is the timeout for extracting a frame with ffmpeg.
 const frameTime = 15 * time.Second
 
-// Frame returns the first frame of the video in a file, as a PNG of the given size. Ffmpeg is the path of
-// that program. It may read this file only, as the container that kind names, and frames of up to maxPixels.
+// Frame returns the first frame of a video file as a PNG of the given size. ffmpeg is the path of
+// that program. It is restricted to this file, to the container format given by kind, and to frames
+// of up to maxPixels.
 func Frame(ctx context.Context, ffmpeg, kind, path string, width, height, maxPixels int) ([]byte, error) {
 	container := "mov"
 	switch kind {
@@ -29,7 +30,7 @@ func Frame(ctx context.Context, ffmpeg, kind, path string, width, height, maxPix
 		"-protocol_whitelist", "file", "-f", container, "-threads", "1", "-max_pixels", strconv.Itoa(maxPixels), "-i", "file:"+path,
 		"-map", "0:v:0", "-frames:v", "1", "-filter_threads", "1", "-vf", fmt.Sprintf("scale=%d:%d,setsar=1", width, height),
 		"-threads", "1", "-pix_fmt", "rgb24", "-c:v", "png", "-compression_level", "1", "-f", "image2pipe", "pipe:1")
-	cmd.Env = []string{} // that of a node has secrets
+	cmd.Env = []string{} // the node's environment contains secrets
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

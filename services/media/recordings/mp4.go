@@ -12,8 +12,8 @@ func isMP4(kind string) bool {
 	return kind == "video/mp4" || kind == "video/quicktime" || kind == "audio/mp4"
 }
 
-// mp4 reads the boxes of MP4 and QuickTime. Those that describe the film become free space of the
-// same length, since other boxes say where in the file the pictures and the sound lie.
+// mp4 reads MP4 and QuickTime boxes. Metadata boxes are replaced by free space of the same length,
+// since other boxes refer to video and audio by file offset.
 func mp4(r *bufio.Reader) (part, error) {
 	b, err := peek(r, 40)
 	if err != nil {
@@ -34,12 +34,12 @@ func mp4(r *bufio.Reader) (part, error) {
 	}
 	head := append([]byte(nil), b[:header]...)
 	switch string(b[4:8]) {
-	case "moov", "trak", "mdia": // what they contain comes next
+	case "moov", "trak", "mdia": // their children come next
 		return part{head: head}, nil
 	case "udta", "meta", "uuid":
 		copy(head[4:], "free")
 		return part{head: head, blank: size - int64(header)}, nil
-	case "mvhd", "tkhd", "mdhd": // a version and flags, then when the film was made and changed
+	case "mvhd", "tkhd", "mdhd": // version and flags, then the creation and modification times
 		times := 8
 		if len(b) > header && b[header] == 1 {
 			times = 16
@@ -53,13 +53,13 @@ func mp4(r *bufio.Reader) (part, error) {
 	return part{keep: size}, nil
 }
 
-// box is a box of MP4. Its content lies between two places of the file.
+// box is an MP4 box. Its content is the range between two file offsets.
 type box struct {
 	name     string
 	from, to int64
 }
 
-// boxes returns the boxes in another one, up to the first that cannot be read.
+// boxes returns the children of a box, up to the first unreadable one.
 func (s *source) boxes(in box) iter.Seq[box] {
 	return func(yield func(box) bool) {
 		for at := in.from; at+8 <= in.to; {
@@ -92,16 +92,17 @@ func (s *source) child(in box, path ...string) box {
 	return box{from: s.size, to: s.size}
 }
 
-// afterTimes returns where a header goes on after its times of creation and change, and the size of times in it.
+// afterTimes returns the offset after a header's creation and modification times, and the size of
+// its time fields.
 func (s *source) afterTimes(header box) (at, size int64) {
-	size = 4 + 4*(s.big(header.from, 1)&1) // by its version
+	size = 4 + 4*(s.big(header.from, 1)&1) // depends on the version
 	return header.from + 4 + 2*size, size
 }
 
-// mp4Track is the clock of a track.
+// mp4Track holds the timing of a track.
 type mp4Track struct {
 	perSecond, ticks float64
-	sampleTicks      int64 // of a sample in a fragment that does not say
+	sampleTicks      int64 // default duration of a sample in a fragment
 }
 
 func (s *source) probeMP4() (info Info) {
@@ -157,7 +158,8 @@ func (s *source) probeMP4() (info Info) {
 	return info
 }
 
-// addFragment adds the duration of a fragment to its track. Flags say which fields a box has.
+// addFragment adds the duration of a fragment to its track. A box's flags determine which fields it
+// has.
 func (s *source) addFragment(traf box, tracks map[int64]*mp4Track) {
 	tfhd := s.child(traf, "tfhd").from
 	t := tracks[s.big(tfhd+4, 4)]

@@ -6,21 +6,22 @@ import (
 	"encoding/binary"
 )
 
-// ogg reads the pages of Ogg. The second packet of each stream has the comments, whose texts
-// become blanks.
+// ogg reads Ogg pages. The second packet of each stream holds the comments, whose texts are
+// blanked.
 type ogg struct {
 	streams map[uint32]*stream
-	done    bool // all comments have passed
+	done    bool // all comments have been processed
 }
 
-// stream is what is known of a stream: which of its packets is next, and what of the second is.
+// stream is the parser state of a stream: the number of its next packet, and the position within
+// its comments.
 type stream struct {
 	packet int
 	comments
 }
 
-// commentsAt has how streams begin, and how many bytes are before the comments in their second
-// packet.
+// commentsAt maps the signature of a stream to the number of bytes before the comments in its
+// second packet.
 var commentsAt = map[string]int{"\x01vorbis": 7, "\x80theora": 7, "OpusHead": 8, "Speex   ": 0, "\x7fFLAC": 4}
 
 func (o *ogg) next(r *bufio.Reader) (part, error) {
@@ -66,7 +67,7 @@ func (o *ogg) next(r *bufio.Reader) (part, error) {
 	return part{head: page}, nil
 }
 
-// read goes through a page. A packet ends with the first segment of less than 255 bytes.
+// read processes a page. A packet ends with the first segment of less than 255 bytes.
 func (s *stream) read(lengths, data []byte) {
 	for _, n := range lengths {
 		if s.packet == 1 && s.skip >= 0 {
@@ -79,12 +80,12 @@ func (s *stream) read(lengths, data []byte) {
 	}
 }
 
-// comments goes through what programs call Vorbis comments: the length and name of a program,
-// how many comments there are, and the length and text of each, such as TITLE=A song.
+// comments parses Vorbis comments: the length and name of the encoder, the number of comments, and
+// the length and text of each, such as TITLE=A song.
 type comments struct {
-	skip    int64  // bytes that stay
+	skip    int64  // bytes to keep unchanged
 	text    int64  // bytes left of a comment
-	value   bool   // the text is behind its =
+	value   bool   // the parser is past the comment's =
 	number  uint64 // the length that is being read
 	digits  int    // bytes of it that were read
 	lengths int    // numbers that were read
@@ -124,8 +125,8 @@ func (c *comments) took(number int64) {
 	c.number, c.digits = 0, 0
 }
 
-// pageSum returns the checksum of a page, in which that of its header is 0: a CRC that takes the
-// bits of a byte in the other order than the usual one.
+// pageSum returns the checksum of a page whose checksum field is 0. It is a CRC with the opposite
+// of the usual bit order.
 func pageSum(page []byte) (sum uint32) {
 	const polynomial = 0x04c11db7
 	for _, b := range page {

@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// Info is what a recording contains. What its file does not say is zero.
+// Info describes a recording. Fields that the file does not specify are zero.
 type Info struct {
 	Video, Audio  bool
-	Unplayable    bool // it has a track of Matroska that browsers do not play
-	Width, Height int  // as it is shown: rotated, and with square pixels
+	Unplayable    bool // it has a Matroska track that browsers cannot play
+	Width, Height int  // as displayed: rotated, and with square pixels
 	Duration      time.Duration
 }
 
-// Probe reads the headers of a recording, whose container is given by a media type. It decodes nothing.
-// Its error is that of the reader.
+// Probe reads the headers of a recording, whose container is given by a media type. It decodes
+// nothing, and returns only errors from the reader.
 func Probe(kind string, r io.ReadSeeker) (info Info, err error) {
 	s := open(r)
 	switch {
@@ -38,7 +38,7 @@ func Probe(kind string, r io.ReadSeeker) (info Info, err error) {
 	return info, s.err
 }
 
-// duration returns how long some ticks take, 0 if that is not plausible.
+// duration converts ticks to a duration, or returns 0 if the result is implausible.
 func duration(ticks, perSecond float64) time.Duration {
 	const longest = 1000 * time.Hour
 	if seconds := ticks / perSecond; seconds > 0 && seconds < longest.Seconds() {
@@ -47,12 +47,13 @@ func duration(ticks, perSecond float64) time.Duration {
 	return 0
 }
 
-// source reads a file at any place. It remembers the first error, and reads zeros after that.
+// source provides random access to a file. It records the first error, and returns zeros after
+// that.
 type source struct {
 	r      io.ReadSeeker
 	size   int64
 	err    error
-	window []byte // what the file has at from
+	window []byte // the file's content at offset from
 	from   int64
 }
 
@@ -75,7 +76,7 @@ func (s *source) bytes(at, n int64) []byte {
 	return s.window[at-s.from:][:n]
 }
 
-// has reports whether the file has a text at a place.
+// has reports whether the file contains text at an offset.
 func (s *source) has(at int64, text string) bool {
 	return string(s.bytes(at, int64(len(text)))) == text
 }
@@ -121,7 +122,7 @@ func (s *source) probeTagged() Info {
 		at += 10 + (int64(b[0]&127)<<21 | int64(b[1]&127)<<14 | int64(b[2]&127)<<7 | int64(b[3]&127))
 	}
 	if s.has(at, "fLaC") {
-		stream := uint64(s.big(at+18, 8)) // the rate in 20 bits, 8 others, and the samples in 36
+		stream := uint64(s.big(at+18, 8)) // 20 bits of sample rate, 8 other bits, and 36 bits of sample count
 		return Info{Audio: true, Duration: duration(float64(stream&(1<<36-1)), float64(stream>>44))}
 	}
 	seconds := 0.0
@@ -132,7 +133,8 @@ func (s *source) probeTagged() Info {
 	return Info{Audio: true, Duration: duration(seconds, 1)}
 }
 
-// audioFrame returns the size and the seconds of the frame of MP3 or AAC that b begins, 0 if it begins none.
+// audioFrame returns the size and duration in seconds of the MP3 or AAC frame at the start of b, or
+// 0 if there is none.
 func audioFrame(b []byte) (size int64, seconds float64) {
 	const mpeg1, layer3 = 3, 1
 	if b[0] != 0xff || b[1]&0xe0 != 0xe0 {
@@ -177,7 +179,8 @@ func (s *source) probeOgg() (info Info) {
 	return info
 }
 
-// oggStream adds to info the stream whose first packet is at a place, and returns what its positions mean.
+// oggStream adds the stream whose first packet is at an offset to info, and returns a function that
+// converts its positions to times.
 func (s *source) oggStream(at int64, info *Info) func(position int64) time.Duration {
 	var rate, skipped int64
 	switch head := s.bytes(at, 8); {

@@ -1,7 +1,7 @@
-// Package recordings frees videos and sounds that people upload of what they tell besides: place
-// and time, device, titles, comments, covers. What is to be seen and heard stays as it is, byte
-// for byte and in its place, so nothing has to be encoded or kept in memory. It also reads their
-// tracks, size and duration from the headers, and has ffmpeg extract a frame.
+// Package recordings removes metadata from uploaded video and audio: location, time, device,
+// titles, comments and cover art. The video and audio data keep their bytes and offsets, so nothing
+// has to be re-encoded or held in memory. The package also reads tracks, size and duration from the
+// headers, and uses ffmpeg to extract a frame.
 package recordings
 
 import (
@@ -11,25 +11,26 @@ import (
 	"math"
 )
 
-// part says what becomes of the next bytes of a file: head stands in place of as many of them,
-// keep more stay, and blank more become zeros.
+// part describes how to rewrite the next bytes of a file: head replaces the same number of bytes,
+// the next keep bytes are copied, and the next blank bytes are zeroed.
 type part struct {
 	head        []byte
 	keep, blank int64
 }
 
-// rest is the part up to the end of a file.
+// rest is the part that keeps the remainder of a file.
 var rest = part{keep: math.MaxInt64}
 
-// format finds the next part of a file, of which it takes nothing from the reader. Its error is
-// that of the reader.
+// format determines the next part of a file without consuming input. It returns only errors from
+// the reader.
 type format func(*bufio.Reader) (part, error)
 
-// peekBytes is how much a format may look ahead: a page of Ogg is the longest.
+// peekBytes is how far a format may look ahead. An Ogg page is the longest case.
 const peekBytes = 1 << 16
 
-// Clean returns what r has, in the same length, without what it tells besides. Kind is a media
-// type. What cannot be read stays as it is from there on. Tracks of MP4 stay: see DataTracks.
+// Clean returns the content of r without its metadata, and with the same length. kind is a media
+// type. From the first part that cannot be parsed, the content is unchanged. MP4 tracks are kept:
+// see DataTracks.
 func Clean(kind string, r io.Reader) io.Reader {
 	var next format
 	switch {
@@ -86,7 +87,7 @@ func (c *cleaner) Read(b []byte) (int, error) {
 	}
 }
 
-// peek returns the next n bytes, or those up to the end, and io.EOF if there are none.
+// peek returns the next n bytes, fewer at the end of the file, or io.EOF if there are none.
 func peek(r *bufio.Reader, n int) ([]byte, error) {
 	b, err := r.Peek(n)
 	if len(b) > 0 && errors.Is(err, io.EOF) {

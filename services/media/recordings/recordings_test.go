@@ -11,7 +11,7 @@ import (
 	"grapevine/services/media/recordings"
 )
 
-// kinds has the media types of the files in testdata, by how their names end.
+// kinds maps the name suffixes of the files in testdata to media types.
 var kinds = map[string]string{
 	".mp4": "video/mp4", ".mov": "video/quicktime", ".m4a": "audio/mp4", ".webm": "video/webm", ".ogg": "audio/ogg", ".opus": "audio/ogg",
 	".mp3": "audio/mpeg", ".flac": "audio/flac", ".wav": "audio/wav",
@@ -26,8 +26,8 @@ func clean(t *testing.T, kind string, file io.Reader) []byte {
 	return cleaned
 }
 
-// The files in testdata were made by ffmpeg, with the word Secret in all that it writes beside the
-// pictures and the sound: title, place, comments. The tests of node/front/console play what is left of them.
+// The files in testdata were made with ffmpeg, with the word Secret in all metadata: title,
+// location, comments. The tests of node/front/console play the cleaned files.
 func TestRecordingsKeepTheirLengthAndTellNothing(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("testdata/*.*")

@@ -6,11 +6,11 @@ import (
 	"encoding/binary"
 )
 
-// tagged reads sounds that may begin or end with ID3 tags: MP3, AAC and FLAC. The content of the
-// tags becomes padding, as do the blocks of FLAC that describe the sound.
+// tagged reads audio formats that may begin or end with ID3 tags: MP3, AAC and FLAC. The content of
+// the tags, and FLAC's descriptive metadata blocks, are replaced by padding.
 type tagged struct {
-	flac bool // its blocks are next
-	kept bool // the tags at the beginning have passed
+	flac bool // FLAC blocks come next
+	kept bool // the leading tags have been processed
 }
 
 func (t *tagged) next(r *bufio.Reader) (part, error) {
@@ -28,7 +28,7 @@ func (t *tagged) next(r *bufio.Reader) (part, error) {
 		if head[5]&footer != 0 {
 			size += header
 		}
-		head[5] = 0 // flags of what is there no more
+		head[5] = 0 // clear the flags, which describe removed content
 		return part{head: head, blank: size}, nil
 	case !t.kept && len(b) >= 4 && string(b[:4]) == "fLaC":
 		t.flac = true
@@ -36,7 +36,7 @@ func (t *tagged) next(r *bufio.Reader) (part, error) {
 	}
 	t.kept = true
 	if len(b) == peekBytes {
-		return part{keep: peekBytes - last}, nil // what is left may be the last tag
+		return part{keep: peekBytes - last}, nil // the remainder may be the trailing tag
 	}
 	if end := len(b) - last; end >= 0 && string(b[end:end+3]) == "TAG" {
 		return part{keep: int64(end), blank: last}, nil
@@ -44,7 +44,7 @@ func (t *tagged) next(r *bufio.Reader) (part, error) {
 	return rest, nil
 }
 
-// block returns the part of a block of metadata.
+// block returns the part for a FLAC metadata block.
 func (t *tagged) block(b []byte) part {
 	const application, comment, picture, padding, isLast = 2, 4, 6, 1, 128
 	if len(b) < 4 {
@@ -63,7 +63,7 @@ func (t *tagged) block(b []byte) part {
 	return part{head: head, keep: size}
 }
 
-// wav reads the chunks of WAV. Those that are not needed to hear it become junk, as is their name.
+// wav reads WAV chunks. Those not needed for playback are zeroed and renamed to JUNK.
 type wav struct{ begun bool }
 
 func (w *wav) next(r *bufio.Reader) (part, error) {

@@ -20,12 +20,11 @@ const (
 	ebmlDate        = 0x4461
 	ebmlTitle       = 0x7ba9
 	ebmlFilename    = 0x7384
-	ebmlChecksum    = 0xbf // of the element that it is in
+	ebmlChecksum    = 0xbf // of its parent element
 	ebmlVoid        = 0xec
 )
 
-// webm reads the elements of WebM. Those that describe the film become void ones of the same
-// length.
+// webm reads WebM elements. Metadata elements are replaced by void elements of the same length.
 func webm(r *bufio.Reader) (part, error) {
 	b, err := peek(r, 12)
 	if err != nil {
@@ -36,26 +35,26 @@ func webm(r *bufio.Reader) (part, error) {
 	if idBytes == 0 || idBytes > 4 || sizeBytes == 0 {
 		return rest, nil
 	}
-	size &^= 1 << (7 * sizeBytes) // the mark of its length
+	size &^= 1 << (7 * sizeBytes) // clear the length marker
 	endless := size == 1<<(7*sizeBytes)-1
 	header := idBytes + sizeBytes
 	switch id {
-	case ebmlSegment, ebmlInfo: // what they contain comes next
+	case ebmlSegment, ebmlInfo: // their children come next
 		return part{head: append([]byte(nil), b[:header]...)}, nil
 	case ebmlTags, ebmlTag, ebmlAttachments, ebmlDate, ebmlTitle, ebmlFilename, ebmlChecksum:
 		if !endless {
 			return void(header, int64(size)), nil
 		}
 	}
-	if endless { // until another of its kind begins
+	if endless { // unknown size: it ends when the next one begins
 		return part{head: append([]byte(nil), b[:header]...)}, nil
 	}
 	return part{keep: int64(header) + int64(size)}, nil
 }
 
-// void returns an empty element in place of one with a header and content of these lengths.
+// void returns a void element that replaces an element with the given header and content lengths.
 func void(header int, size int64) part {
-	length := min(8, header-1) // of the number that says how long it is
+	length := min(8, header-1) // of the size field
 	blank := int64(header) + size - 1 - int64(length)
 	head := make([]byte, 1+length)
 	head[0] = ebmlVoid
@@ -66,8 +65,8 @@ func void(header int, size int64) part {
 	return part{head: head, blank: blank}
 }
 
-// number returns the number that b begins with, and its length: one more than the zero bits
-// before the first that is set. Length is 0 if b is too short.
+// number returns the variable-length integer at the start of b, and its length: one more than the
+// number of leading zero bits. length is 0 if b is too short.
 func number(b []byte) (n uint64, length int) {
 	if len(b) == 0 || b[0] == 0 {
 		return 0, 0
@@ -82,11 +81,11 @@ func number(b []byte) (n uint64, length int) {
 	return n, length
 }
 
-// playable are the codecs of Matroska that browsers record or play.
+// playable lists the Matroska codecs that browsers record or play.
 var playable = []string{"V_VP8", "V_VP9", "V_AV1", "V_MPEG4/ISO/AVC", "V_MPEGH/ISO/HEVC", "A_OPUS", "A_VORBIS", "A_AAC", "A_MPEG/L3", "A_FLAC", "A_PCM/"}
 
-// probeWebM reads the elements in order, without regard to their nesting: browsers write segments and
-// clusters of unknown size, and no duration, so that the time of the last block stands for it.
+// probeWebM reads the elements in order, ignoring their nesting. Browsers write segments and
+// clusters of unknown size and no duration, so the time of the last block is used instead.
 func (s *source) probeWebM() (info Info) {
 	const (
 		tracks, track, video, blockGroup                     = 0x1654ae6b, 0xae, 0xe0, 0xa0

@@ -1,9 +1,10 @@
-// Package policy applies the rules that a community has given itself: who may sign up, which words
-// it keeps out, and what new accounts may do. services/moderation changes them.
+// Package policy enforces a community's rules: who may sign up, which words are filtered, and what
+// new accounts may do. services/moderation changes the rules.
 //
-// The rules lie in one slot, and every node keeps a copy in memory. That of an owner changes with
-// the rows; that of another node is up to a second old. While no owner can be reached, the last known
-// rules count. A node that has never known any takes posts, and no sign-ups.
+// The rules are stored in one slot, and every node caches them in memory. An owner's cache is
+// invalidated when the rows change; another node's is up to a second old. While no owner is
+// reachable, the last known rules apply. A node that has never read the rules accepts posts, but no
+// sign-ups.
 package policy
 
 import (
@@ -19,9 +20,9 @@ import (
 )
 
 const (
-	maxAge   = time.Second            // of the rules on a node that is not told of changes
-	idleAge  = time.Minute            // of the rules on a node that nobody asks
-	patience = 250 * time.Millisecond // of a post, for newer rules
+	maxAge   = time.Second            // of the cached rules on a node that gets no invalidations
+	idleAge  = time.Minute            // of the cached rules on an idle node
+	patience = 250 * time.Millisecond // how long a post waits for newer rules
 )
 
 // Service applies the rules. Its fields are required. It is safe for concurrent use.
@@ -34,14 +35,14 @@ type Service struct {
 
 	last    atomic.Pointer[rules]
 	changes atomic.Uint64
-	asked   atomic.Int64 // when other nodes were asked last, in Unix nanoseconds
+	asked   atomic.Int64 // when other nodes were last queried, in Unix nanoseconds
 }
 
-// rules is the policy at one moment.
+// rules is a snapshot of the policy.
 type rules struct {
 	social.Settings
 	block, hold text.Phrases
-	changes     uint64 // before it was read
+	changes     uint64 // the change count before the rules were read
 }
 
 // Invalidate is a store.Invalidator: it must be called for every change applied on this node.
@@ -53,7 +54,8 @@ func (s *Service) Invalidate(keys []store.Key) {
 	}
 }
 
-// Run keeps the rules of an idle node fresh until ctx ends, so that it has them if it is cut off.
+// Run refreshes the rules on an idle node until ctx ends, so that the node has them if it is cut
+// off.
 func (s *Service) Run(ctx context.Context) {
 	for {
 		wait := idleAge
@@ -68,7 +70,7 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// known returns the rules as this node knows them.
+// cached returns the cached rules, after trying to refresh them if they are stale.
 func (s *Service) known(ctx context.Context) *rules {
 	last := s.last.Load()
 	stale := last == nil || last.changes != s.changes.Load()
@@ -111,7 +113,7 @@ func (s *Service) read(ctx context.Context) (r *rules, err error) {
 	return r, nil
 }
 
-// Settings returns the settings as they are or, if they cannot be read, as they were last known.
+// Settings returns the current settings or, if they cannot be read, the last known ones.
 func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 	last := s.last.Load()
 	if last == nil {
@@ -125,8 +127,8 @@ func (s *Service) Settings(ctx context.Context) (social.Settings, error) {
 	return last.Settings, nil
 }
 
-// Changing returns the mutations of a patch. Each setting is a row, so that the sides of a split can
-// change different ones.
+// PatchMutations returns the mutations for a patch. Each setting is a row, so that the sides of a
+// network split can change different ones.
 func Changing(patch social.SettingsPatch) (ms []store.Mutation) {
 	set := func(name string, one social.SettingsPatch) {
 		if one != (social.SettingsPatch{}) {
@@ -161,7 +163,7 @@ func (s *Service) Filters(ctx context.Context) ([]social.Filter, error) {
 }
 
 func documents[T any](ctx context.Context, rows store.Rows, f store.Family) ([]T, error) {
-	entries, err := rows.Scan(ctx, schema.Of(f, social.Operators, "", false, 2*social.MaxFilters)) // both sides of a split add some
+	entries, err := rows.Scan(ctx, schema.Of(f, social.Operators, "", false, 2*social.MaxFilters)) // both sides of a network split may add some
 	if err != nil {
 		return nil, fmt.Errorf("read the %s: %w", schema.KindOf(f).Name, err)
 	}

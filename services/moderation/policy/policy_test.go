@@ -36,7 +36,7 @@ func inCommunity(t *testing.T, test func(*community)) {
 	})
 }
 
-// elsewhere returns the policy on a node that does not own the rules.
+// nonOwner returns the policy on a node that does not own the rules.
 func (c *community) elsewhere() *community {
 	other := *c
 	other.Service = &policy.Service{Rows: c.rows, Current: func(context.Context, store.Slot) bool { return false }, Now: time.Now}
@@ -70,7 +70,7 @@ func (c *community) publish() {
 	time.Sleep(time.Second)
 }
 
-// outcome names what an error means to who asked.
+// outcome describes an error from the client's point of view.
 func outcome(err error) string {
 	switch {
 	case err == nil:
@@ -85,7 +85,7 @@ func outcome(err error) string {
 	return err.Error()
 }
 
-// vets checks what becomes of a new post.
+// wantVet checks the outcome of vetting a new post.
 func (c *community) vets(want string, p social.Post) {
 	c.t.Helper()
 	p.Author, p.Entities = c.author, text.Entities(p.Text)
@@ -94,7 +94,7 @@ func (c *community) vets(want string, p social.Post) {
 	}
 }
 
-// admits checks what becomes of a sign-up, and that Expect has foreseen it.
+// wantAdmit checks the outcome of a sign-up, and that Precheck predicted it.
 func (c *community) admits(want, invite string) {
 	c.t.Helper()
 	n := social.NewUser{Invite: invite}

@@ -13,14 +13,15 @@ import (
 
 var errNoInvite = &social.Error{Kind: social.Forbidden, Field: "invite", Detail: "is invalid, used up or expired; ask for a new one"}
 
-// Expect returns the error with which Admit would refuse a sign-up now.
+// Precheck returns the error with which Admit would reject a sign-up now.
 func (s *Service) Expect(ctx context.Context, n social.NewUser) error {
 	_, _, err := s.door(ctx, n)
 	return err
 }
 
-// Admit lets somebody sign up, and counts the use of an invitation. It reports whether the account
-// waits for approval. Each side of a split may use up what is left of an invitation.
+// Admit accepts a sign-up request, and counts the use of its invitation. It reports whether the
+// account needs a moderator's approval. Each side of a network split may use up an invitation's
+// remaining uses.
 func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, err error) {
 	mode, invite, err := s.door(ctx, n)
 	if err != nil || invite.Code == "" {
@@ -37,7 +38,7 @@ func (s *Service) Admit(ctx context.Context, n social.NewUser) (pending bool, er
 	return false, errNoInvite
 }
 
-// door returns how one signs up now, and the invitation if one counts.
+// checkSignUp returns the current sign-up mode, and the invitation if one applies.
 func (s *Service) door(ctx context.Context, n social.NewUser) (mode social.SignUpMode, invite social.Invite, err error) {
 	settings, err := s.Settings(ctx)
 	switch mode = settings.SignUp; {

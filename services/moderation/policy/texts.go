@@ -15,16 +15,16 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// newcomerMentions is how many accounts a new one may mention without review.
+	// newcomerMentions is the number of accounts that a new account may mention without review.
 	newcomerMentions = 5
 )
 
-// unwanted does not say which filter it was: that would teach how to get past it.
+// filteredError does not name the filter, because that would help users to evade it.
 func unwanted(field string) error {
 	return social.InvalidField(field, "contains words or links that this community does not allow; remove them")
 }
 
-// Screen refuses texts that any filter finds: they cannot be held.
+// Screen rejects texts that match any filter, since they cannot be held for review.
 func (s *Service) Screen(ctx context.Context, field string, texts ...string) error {
 	if r := s.known(ctx); r.block.In(texts...) || r.hold.In(texts...) {
 		return unwanted(field)
@@ -32,8 +32,8 @@ func (s *Service) Screen(ctx context.Context, field string, texts ...string) err
 	return nil
 }
 
-// Vet refuses a post that is not allowed, or with social.ErrReview one that needs approval. Fresh
-// says that it is one more post, and no edit.
+// Vet rejects a post that is not allowed, and returns social.ErrReview for one that needs approval.
+// fresh is true for a new post and false for an edit.
 func (s *Service) Vet(ctx context.Context, p social.Post, fresh bool) error {
 	r, texts := s.known(ctx), p.Texts()
 	if r.block.In(texts...) {

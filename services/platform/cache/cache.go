@@ -1,5 +1,5 @@
-// Package cache provides a bounded cache of values that are made from rows. It never
-// serves a value older than an invalidation.
+// Package cache provides a bounded cache of values that are computed from rows. It never serves a
+// value older than an invalidation.
 package cache
 
 import (
@@ -18,7 +18,7 @@ import (
 // before the value was read from the store, so a value that was read before a change is
 // never cached after it. Cache is safe for concurrent use.
 type Cache[V any] struct {
-	values *otter.Cache[string, any] // of entry[V]: each instantiation of otter adds to the program about half a MiB
+	values *otter.Cache[string, any] // holds entry[V]: each instantiation of otter adds about half a MiB to the binary
 	counts *stats.Counter
 	shards [256]shard
 
@@ -33,7 +33,7 @@ type entry[V any] struct {
 	version uint64
 }
 
-// evictions takes only those from otter, for which an outdated value is a hit.
+// evictions records only evictions from otter, which would count an outdated value as a hit.
 type evictions struct{ *stats.Counter }
 
 func (evictions) RecordHits(int)   {}
@@ -52,13 +52,14 @@ func New[V any](maxBytes uint64, weigh func(key string, v V) uint32) (*Cache[V],
 		MaximumWeight: maxBytes,
 		Weigher:       func(key string, v any) uint32 { return weigh(key, v.(*entry[V]).value) },
 		StatsRecorder: evictions{counts},
-		Executor:      func(fn func()) { fn() }, // no goroutine without an owner
+		Executor:      func(fn func()) { fn() }, // start no background goroutines
 	})
 	return &Cache[V]{values: values, counts: counts}, err
 }
 
-// Subscribe lets a new cache hold values of slots that other nodes own. Its keys are ids, and each value
-// is made from rows of some families in the slot of its key. Subscriptions may be nil.
+// Subscribe lets a new cache hold values for slots that other nodes own. The cache's keys must be
+// ids, and each value must be computed from rows of the given families in its key's slot.
+// subscriptions may be nil.
 func (c *Cache[V]) Subscribe(subscriptions store.Subscriptions, families ...store.Family) {
 	c.subscriptions, c.families = subscriptions, families
 }
@@ -68,9 +69,9 @@ func (c *Cache[V]) Subscribed(ctx context.Context, slot store.Slot) bool {
 	return c.subscriptions != nil && c.subscriptions.Subscribed(ctx, slot)
 }
 
-// Track reports whether this node learns of the changes of some families in a slot, because it is current
-// there or subscribed to it, and returns their version. A value that is made from these rows afterwards is
-// valid while both results are the same. Subscriptions may be nil.
+// Track reports whether this node receives changes to the given families in a slot, because it is
+// current there or subscribed to it, and returns their version. A value computed from these rows
+// afterwards is valid as long as both results stay the same. subscriptions may be nil.
 func Track(ctx context.Context, current func(context.Context, store.Slot) bool, subscriptions store.Subscriptions, slot store.Slot, families ...store.Family) (version uint64, tracked bool) {
 	if current(ctx, slot) {
 		return 0, true
@@ -119,7 +120,7 @@ func (c *Cache[V]) Get(key string) (v V, ok bool) {
 }
 
 // Drops returns a number that changes with each Drop in a key's shard, and with the version of its
-// rows. Call it before reading the store, for Put.
+// rows. Call it before reading the store, and pass the result to Put.
 func (c *Cache[V]) Drops(key string) uint64 {
 	s, version := c.shard(key), c.version(c.slot(key))
 	s.mu.Lock()
@@ -145,12 +146,12 @@ func (c *Cache[V]) Drop(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drops++
-	if _, held := c.values.GetEntryQuietly(key); held { // most are not, and this is much cheaper
+	if _, held := c.values.GetEntryQuietly(key); held { // most keys are not cached, and this check is much cheaper
 		c.values.Invalidate(key)
 	}
 }
 
-// Figures are the statistics of a cache since it was made, and its current size.
+// Stats holds a cache's statistics since it was created, and its current size.
 type Figures struct {
 	Hits      uint64 // lookups that found a value
 	Misses    uint64 // lookups that did not
@@ -159,13 +160,13 @@ type Figures struct {
 	Bytes     uint64 // their total weight
 }
 
-// Measured is a cache of values of any type.
+// Measured is a cache of any value type that reports statistics.
 type Measured interface {
-	// Figures may be called at any time, and costs no more than a few look-ups.
+	// Stats may be called at any time, and costs no more than a few lookups.
 	Figures() Figures
 }
 
-// Figures implements Measured.
+// Stats implements Measured.
 func (c *Cache[V]) Figures() Figures {
 	s := c.counts.Snapshot()
 	return Figures{

@@ -2,7 +2,7 @@ package files
 
 import (
 	"context"
-	"crypto/md5" // the ETag of S3, not a proof of anything
+	"crypto/md5" // for S3's ETag, not for security
 	"errors"
 	"io"
 
@@ -11,22 +11,23 @@ import (
 	"grapevine/store"
 )
 
-// inFlight bounds the blocks of an upload that are in memory.
+// inFlight is the maximum number of an upload's blocks in memory.
 const inFlight = 4
 
-// ErrTooSlow is returned for content that takes longer than LooseLife to arrive: until it is
-// complete, nothing refers to it.
+// ErrTooSlow is returned if the content takes longer than UnreferencedTTL to arrive, since nothing
+// refers to a file until it is complete.
 var ErrTooSlow = errors.New("files: the content took too long to arrive")
 
-// Create reads r to its end and keeps the content as a file in the slot of owner, which is the
-// id of anything. It fails with ErrTooLarge if there are more than limit bytes. Until the file
-// is kept, it goes after a day; it fails with ErrTooSlow if r takes longer.
+// Create reads r to its end and stores the content as a file in the slot of owner, which can be any
+// id. It fails with ErrTooLarge if there are more than limit bytes. The file is deleted after a day
+// unless it is kept with Keep; Create fails with ErrTooSlow if reading r takes longer than that.
 func (s *Service) Create(ctx context.Context, owner string, r io.Reader, limit int64) (File, error) {
 	return s.create(ctx, owner, r, limit, (*draft).finish)
 }
 
-// CreateFor is Create for a file that something refers to at once. The file exists when the
-// returned mutations have been written, together with the row that refers to it. They keep it.
+// CreateFor is like Create, for a file that is referenced immediately. The caller writes the
+// returned mutations together with the row that refers to the file. They complete the file and mark
+// it as kept.
 func (s *Service) CreateFor(ctx context.Context, owner string, r io.Reader, limit int64) (f File, rest []store.Mutation, err error) {
 	f, err = s.create(ctx, owner, r, limit, func(d *draft, _ context.Context, f File) error {
 		rest = d.rest(f)
@@ -53,7 +54,7 @@ func (s *Service) create(ctx context.Context, owner string, r io.Reader, limit i
 	return f, nil
 }
 
-// fill puts the content into blocks, and what uses them into the draft.
+// fill stores the content in blocks, and adds their pieces to the draft.
 func (s *Service) fill(ctx context.Context, d *draft, r io.Reader, limit int64) (File, error) {
 	f := File{ID: d.id}
 	sum := md5.New()
@@ -73,7 +74,7 @@ func (s *Service) fill(ctx context.Context, d *draft, r io.Reader, limit int64) 
 		}
 		if err != nil {
 			s.buffers.Put(buffer)
-			_ = puts.Wait() // err says more, or the same
+			_ = puts.Wait() // err is at least as informative
 			return f, err
 		}
 		if n == 0 {
@@ -94,8 +95,8 @@ func (s *Service) fill(ctx context.Context, d *draft, r io.Reader, limit int64) 
 	return f, puts.Wait()
 }
 
-// readBlock fills b, or returns the error of r. With io.ReadFull, a short last block could not be
-// told from the body of a request that broke off: both are io.ErrUnexpectedEOF.
+// readBlock fills b, or returns r's error. With io.ReadFull, a short last block would be
+// indistinguishable from a truncated request body: both return io.ErrUnexpectedEOF.
 func readBlock(r io.Reader, b []byte) (n int, err error) {
 	for n < len(b) && err == nil {
 		var more int

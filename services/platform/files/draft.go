@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	maxPending  = 500 // pieces that are written at once
+	maxPending  = 500 // pieces per write
 	abandonTime = 5 * time.Second
 )
 
-// draft is a file that is being made. Its row exists before those of its pieces, or they would
-// count as left over; and it says what the file holds only when all pieces are there.
+// draft is a file that is being created. Its row is written before its pieces, which would
+// otherwise count as orphans. The row describes the content only once all pieces are written.
 type draft struct {
 	s  *Service
 	id string
 
 	mu     sync.Mutex
-	pieces []store.Mutation // that are not written yet
-	added  int              // all pieces
+	pieces []store.Mutation // not written yet
+	added  int              // total number of pieces
 	begun  bool             // the file has a row
 }
 
-// draft begins a file in the slot of owner.
+// draft starts a new file in the slot of owner.
 func (s *Service) draft(owner string) (*draft, error) {
 	slot, ok := social.SlotOf(owner)
 	if !ok {
@@ -37,7 +37,7 @@ func (s *Service) draft(owner string) (*draft, error) {
 	return &draft{s: s, id: social.NewID(slot, s.cfg.Now())}, nil
 }
 
-// remembering returns a context whose writes see one another, whichever owner takes them.
+// withSession returns a context whose writes see one another, whichever owner coordinates them.
 func remembering(ctx context.Context) context.Context {
 	if store.RequestOf(ctx) != nil {
 		return ctx
@@ -57,7 +57,7 @@ func (d *draft) add(ctx context.Context, offset int64, block string) error {
 	return d.write(ctx, nil)
 }
 
-// finish makes the draft a file.
+// finish turns the draft into a file.
 func (d *draft) finish(ctx context.Context, f File) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -68,7 +68,7 @@ func (d *draft) content(f File) []store.FieldValue {
 	return []store.FieldValue{{ID: schema.FieldContent, Value: schema.EncodeContent(schema.Content{Size: f.Size, MD5: f.MD5, Pieces: d.added})}}
 }
 
-// rest returns what makes the draft a file that stays.
+// finalMutations returns the mutations that complete the file and mark it as kept.
 func (d *draft) rest(f File) []store.Mutation {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -80,7 +80,7 @@ func (d *draft) rest(f File) []store.Mutation {
 	return append([]store.Mutation{keep}, d.pieces...)
 }
 
-// write writes the gathered pieces and fields of the file's row. The caller holds d.mu.
+// write writes the buffered pieces, and the given fields of the file's row. The caller holds d.mu.
 func (d *draft) write(ctx context.Context, fields []store.FieldValue) error {
 	var w store.Write
 	switch {
@@ -100,8 +100,8 @@ func (d *draft) write(ctx context.Context, fields []store.FieldValue) error {
 	return nil
 }
 
-// abandon removes what there is of the draft. If that fails it goes after a day, like any file
-// that nothing refers to.
+// abandon removes whatever was written of the draft. If that fails, it is deleted after a day like
+// any unreferenced file.
 func (d *draft) abandon(ctx context.Context) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,6 +1,6 @@
-// Package files keeps files: content of any size in blocks, described by rows. A file lies in
-// the slot of its owner, so that it can change in one write with the row that refers to it. Its
-// content lies in the slots of its blocks, and so all over the cluster.
+// Package files stores content of any size as blocks, described by rows. A file's rows are in its
+// owner's slot, so they can change in the same write as the row that refers to the file. The
+// content is in the slots of its blocks, and so is spread across the cluster.
 package files
 
 import (
@@ -17,24 +17,24 @@ import (
 	"grapevine/store"
 )
 
-// ErrTooLarge is returned for content beyond the limit.
+// ErrTooLarge is returned for content that exceeds the limit.
 var ErrTooLarge = errors.New("files: the content is too large")
 
-// LooseLife is how long a file stays that nothing refers to.
+// UnreferencedTTL is how long a file is kept if nothing refers to it.
 const LooseLife = 24 * time.Hour
 
-// Config is what the service needs. All but Now is required.
+// Config holds the dependencies of a Service. All but Now are required.
 type Config struct {
 	Rows   store.Rows
 	Blocks store.Blocks
-	// PartitionOf returns the partition of a slot. Nil means that all reads and writes are of one
-	// copy, as in tests.
+	// PartitionOf returns the partition of a slot. Nil means that all reads and writes use a single
+	// replica, as in tests.
 	PartitionOf func(store.Slot) store.Partition
 	// Now is the wall clock. Nil means time.Now.
 	Now func() time.Time
 }
 
-// Service keeps files. It is safe for concurrent use.
+// Service stores files. It is safe for concurrent use.
 type Service struct {
 	cfg     Config
 	buffers sync.Pool // of *[store.MaxBlock]byte
@@ -48,36 +48,35 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg, buffers: sync.Pool{New: func() any { return new([store.MaxBlock]byte) }}}
 }
 
-// File describes stored content. The MD5 of a file that Join made of several others is that of
-// the others' MD5, one after another.
+// File describes stored content. For a file that Join made from several others, MD5 is the hash of
+// their concatenated MD5 hashes.
 type File struct {
 	ID   string
 	Size int64
 	MD5  []byte
 
-	pieces int // of one that was read
+	pieces int // set only for a file read from the store
 }
 
-// Keep returns the mutation that makes a file stay, to be written together with the row that
-// refers to it. That write fails with store.ErrNotFound if the file is gone. Look at the file
-// with Open in the same request: then it does not go in between, and the owner that takes the
-// write has it.
+// Keep returns the mutation that marks a file as kept. Write it together with the row that refers
+// to the file; the write fails with store.ErrNotFound if the file is gone. Open the file first in
+// the same request, so that it does not expire in between and the write's coordinator has it.
 func Keep(id string) store.Mutation { return schema.KeepFile(id) }
 
-// Remove returns the mutation that removes a file, to be written together with the removal of
-// the row that refers to it. Its blocks go when no file uses them.
+// Remove returns the mutation that removes a file. Write it together with the removal of the row
+// that refers to the file. Its blocks are deleted once no file uses them.
 func Remove(id string) store.Mutation {
 	return store.Mutation{Key: schema.File(id), Op: store.Remove}
 }
 
-// stat returns what is known of a file, or store.ErrNotFound. A file that is due to go counts
-// as gone, a while before its rows are removed.
+// stat returns a file's metadata, or store.ErrNotFound. An expired file counts as deleted some time
+// before its rows are removed.
 func (s *Service) stat(ctx context.Context, id string) (File, error) {
 	if _, ok := social.SlotOf(id); !ok {
 		return File{}, fmt.Errorf("file %q: %w", id, store.ErrNotFound)
 	}
 	row, err := s.cfg.Rows.Get(ctx, schema.File(id))
-	if errors.Is(err, store.ErrNotFound) { // it may be so new that it is not here yet
+	if errors.Is(err, store.ErrNotFound) { // a new file may not have reached this owner yet
 		if confirmed, again := s.cfg.Rows.Get(schema.Majority(ctx), schema.File(id)); !errors.Is(again, store.ErrUnavailable) {
 			row, err = confirmed, again
 		}
@@ -96,8 +95,8 @@ func (s *Service) stat(ctx context.Context, id string) (File, error) {
 	return File{ID: id, Size: c.Size, MD5: c.MD5, pieces: c.Pieces}, nil
 }
 
-// remember makes the writes of a request go to owners that have the row of a file, as the request
-// has seen it. Others could not keep the file.
+// remember adds a file's row to the request's session, so that its writes are coordinated by owners
+// that have the row. Other owners could not mark the file as kept.
 func (s *Service) remember(ctx context.Context, id string, row crdt.Row) {
 	birth, _ := row.Last()
 	content, _ := row.Field(schema.FieldContent)

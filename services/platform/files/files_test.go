@@ -19,7 +19,7 @@ import (
 	"grapevine/store"
 )
 
-// world holds the service over one store, with a clock that a test sets.
+// fixture holds the service over one store, with a clock that the test sets.
 type world struct {
 	*testing.T
 	*files.Service
@@ -39,7 +39,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// content returns bytes that compress badly and repeat nowhere.
+// content returns bytes that compress badly and never repeat.
 func content(size int) []byte {
 	b := make([]byte, size)
 	rand.NewChaCha8([32]byte{byte(size)}).Read(b)
@@ -103,7 +103,7 @@ func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	}
 }
 
-// join makes a file of others, and keeps it.
+// join concatenates files into a new one, and marks it as kept.
 func (w *world) join(parts ...string) files.File {
 	w.Helper()
 	f, rest, err := w.Join(w.Context(), w.owner, parts)
@@ -196,7 +196,7 @@ func TestContentBeyondTheLimitIsRefused(t *testing.T) {
 
 func TestNoFileComesOfAnUploadThatFails(t *testing.T) {
 	w := newWorld(t)
-	broken := io.ErrUnexpectedEOF // what net/http says when the client has gone
+	broken := io.ErrUnexpectedEOF // what net/http returns when the client disconnects
 	for name, upload := range map[string]func() error{
 		"a reader that fails midway": func() error {
 			r := io.MultiReader(bytes.NewReader(content(2*store.MaxBlock+1)), iotest.ErrReader(broken))
@@ -265,7 +265,7 @@ func TestARemovedFileIsGoneAndCannotBeKept(t *testing.T) {
 	}
 }
 
-// behind is an owner that has the row of a file, and not its last piece.
+// laggingOwner is an owner that has a file's row, but not its last piece.
 type behind struct {
 	store.Rows
 	alone bool // the other owners have all pieces

@@ -10,16 +10,16 @@ import (
 	"grapevine/store"
 )
 
-// pageRows bounds the pieces that are read at once.
+// pageRows is the maximum number of pieces read at once.
 const pageRows = 500
 
-// errIncomplete says that the owner which was asked lacks pieces of a file: they have not reached
-// it, or the removal of the file has.
+// errIncomplete means that the queried owner lacks pieces of a file: either they have not reached
+// it yet, or it has already received the file's removal.
 var errIncomplete = fmt.Errorf("%w: pieces are missing", store.ErrNotFound)
 
-// Join makes a file in the slot of owner with the content of others, one after another. No
-// block is copied. A single part gives a copy with the same hashes. The file exists when the
-// returned mutations have been written, as those of CreateFor.
+// Join creates a file in the slot of owner by concatenating other files. No block is copied. A
+// single part gives a copy with the same hashes. As with CreateFor, the file exists once the
+// returned mutations are written.
 func (s *Service) Join(ctx context.Context, owner string, parts []string) (File, []store.Mutation, error) {
 	d, f, err := s.joined(remembering(ctx), owner, parts)
 	if err != nil {
@@ -28,9 +28,9 @@ func (s *Service) Join(ctx context.Context, owner string, parts []string) (File,
 	return f, d.rest(f), nil
 }
 
-// Copy makes a file with the content of another, in the same slot and with further fields in its
-// row, and returns its id. No block is copied. Like any new file, it goes after a day unless it is
-// kept or held.
+// Copy creates a file with the content of another, in the same slot and with extra fields in its
+// row, and returns its id. No block is copied. Like any new file, it is deleted after a day unless
+// it is kept or held.
 func (s *Service) Copy(ctx context.Context, id string, fields ...store.FieldValue) (string, error) {
 	ctx = remembering(ctx)
 	d, f, err := s.joined(ctx, id, []string{id})
@@ -42,7 +42,8 @@ func (s *Service) Copy(ctx context.Context, id string, fields ...store.FieldValu
 	return f.ID, d.write(ctx, append(d.content(f), fields...))
 }
 
-// joined returns a draft with the pieces of the parts. If some are missing, it asks a majority.
+// joined returns a draft with the pieces of the parts. If some are missing, it reads from a
+// majority.
 func (s *Service) joined(ctx context.Context, owner string, parts []string) (d *draft, f File, err error) {
 	for _, reads := range []context.Context{ctx, schema.Majority(ctx)} {
 		if d, err = s.draft(owner); err != nil {
@@ -80,7 +81,7 @@ func (s *Service) join(ctx, reads context.Context, d *draft, parts []string) (Fi
 	return f, nil
 }
 
-// copyPieces gives the draft the pieces of a part, which begins at an offset of it.
+// copyPieces adds the pieces of a part to the draft, starting at offset begin.
 func (s *Service) copyPieces(ctx, reads context.Context, d *draft, part File, begin int64) error {
 	for next, left := int64(0), part.pieces; left > 0; left -= pageRows {
 		entries, err := s.cfg.Rows.Scan(reads, schema.Pieces(part.ID, next, pageRows))

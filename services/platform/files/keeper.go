@@ -15,41 +15,41 @@ import (
 )
 
 const (
-	// sweepEvery is the time between two searches for files that are due to go.
+	// sweepEvery is the interval between scans for expired files.
 	sweepEvery = 10 * time.Minute
-	// looseGrace is how much longer than LooseLife the rows of a file stay: a request that has
-	// found the file may still keep it.
+	// unreferencedGrace is how long a file's rows are kept after UnreferencedTTL, because a request
+	// that has already found the file may still mark it as kept.
 	looseGrace = time.Hour
 	sweepRows  = 200
 	readChunk  = 1000 // changes read at once
 	consumer   = "files"
 )
 
-// KeeperConfig is what a Keeper needs. All but Now and Logger is required.
+// CollectorConfig holds a Collector's dependencies. All fields except Now and Logger are required.
 type KeeperConfig struct {
 	Log  store.ChangeLog
 	Rows store.Rows
-	// Held reads rows of an indexed family as they are on this node.
+	// Held reads this node's rows of an indexed family.
 	Held func(store.IndexRange) ([]store.Entry, error)
 	// Leads reports whether this node is the first reachable owner of a slot's partition and has
 	// caught up with it.
 	Leads func(store.Slot) bool
 	// Owners returns how many nodes own a slot.
 	Owners func(store.Slot) int
-	// Changed is told of blocks whose uses have changed.
+	// Changed is called with the blocks whose uses have changed.
 	Changed func(ctx context.Context, ids []store.BlockID) error
 	Now     func() time.Time // nil means time.Now
 	Logger  *slog.Logger     // nil means none
 }
 
-// Keeper tells the blocks on a node which of them files use, and removes files that nothing
-// refers to.
+// Collector notifies a node's block store of changes in which blocks are used, and removes
+// unreferenced files.
 type Keeper struct {
 	cfg   KeeperConfig
 	swept time.Time
 }
 
-// NewKeeper returns a Keeper, which does nothing before Run.
+// NewCollector returns a Collector, which does nothing until Run is called.
 func NewKeeper(cfg KeeperConfig) *Keeper {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -69,7 +69,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}).Run(ctx)
 }
 
-// take passes on the blocks whose uses have changed.
+// process passes the blocks whose uses have changed to Changed.
 func (k *Keeper) take(ctx context.Context, changes []store.Change) error {
 	var ids []store.BlockID
 	seen := map[store.BlockID]bool{}
@@ -94,8 +94,8 @@ func usedBlock(use store.Key) (store.BlockID, error) {
 	return store.ParseBlockID(block)
 }
 
-// Used returns blocks that rows use, in the order of their names and from one on, and whether
-// there are more after them. It reads limit uses, with held as in KeeperConfig.
+// Used returns the blocks that rows use, in order of id starting at from, and whether there are
+// more. It reads up to limit uses through held, which is as in CollectorConfig.
 func Used(held func(store.IndexRange) ([]store.Entry, error), from store.BlockID, limit int) (used []store.BlockID, more bool, err error) {
 	entries, err := held(store.IndexRange{Family: schema.FamilyBlockUse, After: from.String(), Limit: limit})
 	if err != nil {
@@ -110,7 +110,7 @@ func Used(held func(store.IndexRange) ([]store.Entry, error), from store.BlockID
 	return used, len(entries) == limit, nil
 }
 
-// tend removes the files that are due to go, every sweepEvery.
+// sweep removes expired files, at most once per sweepEvery.
 func (k *Keeper) tend(ctx context.Context) error {
 	now := k.cfg.Now()
 	if now.Sub(k.swept) < sweepEvery {
@@ -125,7 +125,7 @@ func (k *Keeper) tend(ctx context.Context) error {
 		for _, e := range entries {
 			after = e.Key.Sort
 			if now.Sub(social.TimeOf(after)) <= LooseLife+looseGrace {
-				return nil // ids are in the order of time
+				return nil // ids are ordered by time
 			}
 			if !k.cfg.Leads(e.Key.Slot) {
 				continue
@@ -140,8 +140,9 @@ func (k *Keeper) tend(ctx context.Context) error {
 	}
 }
 
-// settle decides about a file that is a day old: it stays if something refers to it, and else it
-// goes. That takes the word of all owners, since each may have taken a write that keeps it.
+// collect handles a file that is a day old: it is kept if something refers to it, and deleted
+// otherwise. All owners must confirm this, since any of them may have accepted a write that keeps
+// it.
 func (k *Keeper) settle(ctx context.Context, id string) error {
 	row, err := k.cfg.Rows.Get(ctx, schema.File(id))
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
@@ -154,12 +155,12 @@ func (k *Keeper) settle(ctx context.Context, id string) error {
 	if held, err := k.held(ctx, row); held || err != nil {
 		return err
 	}
-	// An owner that acknowledges this is in reach, and is asked next.
+	// An owner that acknowledges this write is reachable, and is read from next.
 	all := store.WithRequest(ctx, &store.Request{Consistency: store.Everyone, Durability: store.All})
 	due := store.Mutation{Key: schema.File(id), Op: store.Update, Fields: []store.FieldValue{{ID: schema.FieldDue, Value: []byte{1}}}}
 	receipt, err := k.cfg.Rows.Write(all, store.Write{Mutations: []store.Mutation{due}})
 	if errors.Is(err, store.ErrDurability) && receipt.Copies >= k.cfg.Owners(due.Key.Slot) {
-		err = nil // the cluster has fewer nodes than it wants copies
+		err = nil // the cluster has fewer nodes than the configured number of copies
 	}
 	if err != nil {
 		return err
@@ -176,7 +177,8 @@ func (k *Keeper) settle(ctx context.Context, id string) error {
 	return k.write(ctx, Remove(id), done)
 }
 
-// held reports whether a job or an open report needs the file of a row. Then it is looked at again next time.
+// held reports whether a job or an open report needs the file of a row. If so, the next sweep
+// checks the file again.
 func (k *Keeper) held(ctx context.Context, row crdt.Row) (bool, error) {
 	holder, ok := schema.Holder(row)
 	if !ok {

@@ -16,7 +16,8 @@ import (
 	"grapevine/store"
 )
 
-// kept runs a Keeper over the rows of a world in virtual time. Its blocks are noted in changed.
+// collectorFixture runs a Collector over a fixture's rows in virtual time. It records the reported
+// blocks in changed.
 type kept struct {
 	*world
 	mu      sync.Mutex

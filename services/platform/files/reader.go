@@ -12,29 +12,29 @@ import (
 	"grapevine/store"
 )
 
-// piece is a block of a file, and where its content begins there.
+// piece is a block of a file, and its offset in the file.
 type piece struct {
 	offset int64
 	id     store.BlockID
 }
 
-// aheadRows bounds the pieces that a Reader knows at once.
+// aheadRows is the maximum number of pieces that a Reader loads at once.
 const aheadRows = 64
 
-// Reader reads a file. It is an io.ReadSeekCloser, for one goroutine at a time, and reads with
-// the context that it was opened with.
+// Reader reads a file, using the context that it was opened with. It implements io.ReadSeekCloser,
+// and is not safe for concurrent use.
 type Reader struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	s      *Service
 	file   File
-	at     int64      // of the next byte
-	pieces []piece    // some of the file's, in order
-	block  block      // the present one
-	coming chan block // the one after it; nil if it is not being fetched
+	at     int64      // offset of the next byte
+	pieces []piece    // a window of the file's pieces, in order
+	block  block      // the current block
+	coming chan block // the next block; nil if it is not being fetched
 }
 
-// block is the content of a piece, or the error of reading it.
+// block is the content of a piece, or the error from reading it.
 type block struct {
 	piece
 	data []byte
@@ -67,7 +67,7 @@ func (r *Reader) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Read implements io.Reader. It returns no more than the rest of a block.
+// Read implements io.Reader. It returns at most the rest of the current block.
 func (r *Reader) Read(p []byte) (int, error) {
 	if r.at >= r.file.Size {
 		return 0, io.EOF
@@ -76,8 +76,8 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return copy(p, b), err
 }
 
-// Send writes the next n bytes to w, a block at a time, and gets the one after it meanwhile. If w
-// reads from files of the system, it gets those of blocks that are on this node.
+// Send writes the next n bytes to w, one block at a time, and prefetches the following block. If w
+// is an io.ReaderFrom, it reads local blocks directly from their files on disk.
 func (r *Reader) Send(w io.Writer, n int64) (sent int64, err error) {
 	direct, _ := w.(io.ReaderFrom)
 	for n = min(n, r.file.Size-r.at); sent < n; {
@@ -106,8 +106,8 @@ func (r *Reader) Send(w io.Writer, n int64) (sent int64, err error) {
 	return sent, nil
 }
 
-// copyTo lets w read the next bytes of a block, at most n, from its file. It returns 0 if there is
-// no such file.
+// copyTo lets w read up to n bytes of the current block directly from its file on disk. It returns
+// 0 if there is no such file.
 func (r *Reader) copyTo(w io.ReaderFrom, n int64) (int64, error) {
 	blocks, ok := r.s.cfg.Blocks.(interface {
 		Open(store.BlockID) (f *os.File, size int64)
@@ -117,7 +117,7 @@ func (r *Reader) copyTo(w io.ReaderFrom, n int64) (int64, error) {
 	}
 	i, err := r.find()
 	if err != nil {
-		return 0, nil // next says more
+		return 0, nil // next will report any error
 	}
 	f, size := blocks.Open(r.pieces[i].id)
 	if f == nil {
@@ -163,14 +163,14 @@ func (r *Reader) Close() error {
 	return nil
 }
 
-// recycle gives back the memory of a block, where that saves something.
+// recycle returns a block's buffer to the block store, if the store reuses buffers.
 func (r *Reader) recycle(b block) {
 	if blocks, ok := r.s.cfg.Blocks.(interface{ Recycle([]byte) }); ok && b.data != nil {
 		blocks.Recycle(b.data)
 	}
 }
 
-// load gets the block with the next byte.
+// load fetches the block that contains the next byte.
 func (r *Reader) load() error {
 	i, err := r.find()
 	if err != nil {
@@ -197,7 +197,7 @@ func (r *Reader) get(p piece) block {
 	return block{p, data, err}
 }
 
-// getNext begins to get the block after the present one, if its name is known.
+// prefetch starts fetching the block after the current one, if its id is known.
 func (r *Reader) getNext() {
 	i := slices.Index(r.pieces, r.block.piece) + 1
 	if r.coming != nil || i == 0 || i == len(r.pieces) {
@@ -208,7 +208,7 @@ func (r *Reader) getNext() {
 	go func() { coming <- r.get(next) }()
 }
 
-// arrived waits for the block that getNext began to get, if any, and returns it.
+// awaitPrefetch waits for the block being prefetched, if any, and returns it.
 func (r *Reader) arrived() (b block) {
 	if r.coming != nil {
 		b, r.coming = <-r.coming, nil
@@ -216,8 +216,8 @@ func (r *Reader) arrived() (b block) {
 	return b
 }
 
-// find returns the place in r.pieces of the one with the next byte: the last that begins there or
-// before.
+// find returns the index in r.pieces of the piece that contains the next byte: the last one that
+// starts at or before it.
 func (r *Reader) find() (int, error) {
 	for i, p := range r.pieces {
 		if p.offset <= r.at && r.at < r.end(i) {

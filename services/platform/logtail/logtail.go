@@ -1,17 +1,17 @@
-// Package logtail provides the loop that processes a node's change log. It reads the log
-// from a durable cursor and passes the changes to Take. Once per Beat it calls Tend, for
-// what the log does not tell, such as which partitions this node serves.
+// Package logtail provides the loop that processes a node's change log. It reads the log from a
+// durable cursor and passes the changes to Take. Once per Interval it calls Periodic, for state
+// that is not in the log, such as which partitions this node serves.
 //
 // Its guarantees:
 //   - At least once, in order: Take gets every change from the cursor on. Changes are
 //     repeated after an error, and after a restart if the cursor on disk had not passed
 //     them.
-//   - The cursor comes last: on disk it never passes a change before Take has returned
-//     for it nor, with Passed, before Passed allows it.
-//   - Bounds: at most Chunk changes are in memory.
-//   - Failures: after a failure the loop rests for Beat. Each step logs at most one
-//     failure per Beat.
-//   - When idle, it waits to be woken, and checks the log once per Beat.
+//   - The cursor is saved last: on disk it never passes a change before Take has returned
+//     for it, nor before Passed, if set, allows it.
+//   - Memory: at most Chunk changes are in memory.
+//   - Failures: after a failure the loop pauses for Interval. Each step logs at most one
+//     failure per Interval.
+//   - When idle, it waits to be woken, and checks the log once per Interval.
 package logtail
 
 import (
@@ -23,31 +23,30 @@ import (
 	"grapevine/store"
 )
 
-// Beat is the interval between calls of Tend and between saved cursors, the pause after a
-// failure, and the longest pause of the loop.
+// Interval is the time between calls of Periodic and between saves of the cursor. It is also the
+// pause after a failure, and the loop's longest pause.
 const Beat = time.Second
 
-// Config says what is followed, and what is done with it. All fields up to Take are
-// required. Run calls the functions one at a time.
+// Config specifies the log to follow and how to process it. All fields up to Take are required. Run
+// calls the functions one at a time.
 type Config struct {
 	Log store.ChangeLog
 	// Consumer is the name of the cursor in Log.
 	Consumer string
-	// Name begins the log messages about failures, as in "NAME cannot follow the change
-	// log".
+	// Name is the prefix of failure log messages, as in "NAME cannot follow the change log".
 	Name string
 	// Chunk is how many changes are read at once, at least 1.
 	Chunk int
 	// Take processes the next changes, up to Chunk. After an error it gets them again.
 	Take func(ctx context.Context, changes []store.Change) error
 
-	// Families, if there are any, are those that Take cares about. It gets changes of others too,
-	// but up to a Beat later.
+	// Families, if not empty, are the families that Take is interested in. It gets other changes
+	// too, but up to an Interval later.
 	Families []store.Family
-	// Ready prepares for Take and Tend, which are not called while it fails. It is called
+	// Ready prepares for Take and Periodic, which are not called while it fails. It is called
 	// before each read of the log.
 	Ready func(ctx context.Context) error
-	// Tend is called every Beat, even while Take fails.
+	// Periodic is called once per Interval, even while Take fails.
 	Tend func(ctx context.Context) error
 	// Passed returns how far the cursor may move when Take has processed all changes up
 	// to after. Nil means up to after.
@@ -60,8 +59,8 @@ type Config struct {
 
 	// Gather is how long to wait for more changes after the first.
 	Gather time.Duration
-	// Idle is the pause after each round, as a multiple of the time that the round took,
-	// and at most Beat. It leaves resources to client requests. 0 means no pause.
+	// Idle is the pause after each round, as a multiple of the round's duration, and at most
+	// Interval. It leaves resources for client requests. 0 means no pause.
 	Idle   int
 	Logger *slog.Logger // nil means none
 }
@@ -107,14 +106,14 @@ func (r *Reader) Run(ctx context.Context) {
 		sleep(ctx, min(time.Duration(r.cfg.Idle)*time.Since(began), Beat))
 		r.rest(ctx, appended, more, ok)
 	}
-	// The request to end must not keep the cursor from being saved.
+	// The cursor must be saved even though ctx is canceled.
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), Beat)
 	defer cancel()
 	r.try(last, "save its cursor", r.save)
 }
 
-// beat returns when the current Beat began. It is the same for all readers, so that an idle node
-// wakes once for them.
+// intervalStart returns when the current Interval began. It is the same for all readers, so that an
+// idle node wakes only once for all of them.
 func beat() time.Time { return time.Now().Truncate(Beat) }
 
 // begin reads the cursor, unless it has done so before.
@@ -134,7 +133,7 @@ func (r *Reader) begin(ctx context.Context) error {
 	return nil
 }
 
-// next passes the next changes to Take. More says that there may be others.
+// next passes the next changes to Take. more reports that there may be others.
 func (r *Reader) next(ctx context.Context) (more bool, err error) {
 	changes, err := r.cfg.Log.Changes(ctx, r.after, r.cfg.Chunk)
 	if err != nil || len(changes) == 0 {
@@ -162,7 +161,7 @@ func (r *Reader) save(ctx context.Context) error {
 	return nil
 }
 
-// rest waits for something to do.
+// waitForWork blocks until there is something to do.
 func (r *Reader) rest(ctx context.Context, appended <-chan struct{}, more, ok bool) {
 	wait := hlc.UntilNext(time.Now(), Beat)
 	if r.cfg.Due != nil && ctx.Err() == nil {
@@ -199,7 +198,7 @@ func (r *Reader) try(ctx context.Context, what string, step func(context.Context
 	return err == nil
 }
 
-// sleep waits for a time, or for ctx to end.
+// sleep waits for d, or until ctx ends.
 func sleep(ctx context.Context, d time.Duration) {
 	if d <= 0 {
 		return

@@ -19,7 +19,7 @@ type fakeLog struct {
 	turn     sync.Mutex
 	last     uint64 // it has the changes 1 to last
 	reads    int
-	most     int // changes asked for at once
+	most     int // most changes requested at once
 	cursor   uint64
 	saves    int
 	failing  error
@@ -273,7 +273,8 @@ func TestFollowerWithOtherWork(t *testing.T) {
 			return nil
 		}})
 		log.during(6 * Beat)
-		// 1/5 of a beat of work and 5/5 of rest; then 2/5, and not 10/5 but 5/5.
+		// 1/5 of an interval of work and a pause of 5/5; then 2/5, and a pause capped at 5/5
+		// instead of 10/5.
 		if want := []time.Duration{0, 6 * Beat / 5, 13 * Beat / 5}; !slices.Equal(at, want) {
 			t.Errorf("worked at %v, want %v", at, want)
 		}

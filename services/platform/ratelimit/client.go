@@ -7,8 +7,8 @@ import (
 
 type clientKey struct{}
 
-// WithClient returns a context that carries the address of a request's client, by which services
-// tell clients apart.
+// WithClient returns a context that carries the address of a request's client, which services use
+// to distinguish clients.
 func WithClient(ctx context.Context, address string) context.Context {
 	return context.WithValue(ctx, clientKey{}, address)
 }
@@ -21,13 +21,13 @@ func Client(ctx context.Context) string {
 
 type reportKey struct{}
 
-// WithReport returns a context in which Spend reports the name of a limit and what is left of it,
-// so that a front can tell its client.
+// WithReport returns a context in which Spend reports a limit's name and remaining quota, so that a
+// front end can send them to its client.
 func WithReport(ctx context.Context, report func(name string, q Quota)) context.Context {
 	return context.WithValue(ctx, reportKey{}, report)
 }
 
-// Spend is Take for a limit that clients are told about; see WithReport.
+// Spend is like Take, for a limit that is reported to clients; see WithReport.
 func (l *Limiter) Spend(ctx context.Context, name string, now time.Time, key string) error {
 	err := l.Take(now, key)
 	if report, ok := ctx.Value(reportKey{}).(func(string, Quota)); ok && l != nil {

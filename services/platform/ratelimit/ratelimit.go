@@ -1,5 +1,5 @@
 // Package ratelimit limits how often something happens per key, in constant memory. Each node
-// counts for itself.
+// counts separately.
 package ratelimit
 
 import (
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Error says that a limit was reached. An HTTP front answers it with 429 and Retry-After.
+// Error reports that a limit was reached. An HTTP front end responds with 429 and Retry-After.
 type Error struct {
 	Reason     string
 	RetryAfter time.Duration
@@ -34,7 +34,7 @@ type Limiter struct {
 	interval time.Duration // to regain one token
 	window   time.Duration // to fill an empty bucket
 	seeds    [2]maphash.Seed
-	epoch    time.Time // long ago, and with a monotonic reading: setting the clock back locks nobody out
+	epoch    time.Time // far in the past, with a monotonic reading so that setting the clock back locks nobody out
 
 	mu    sync.Mutex
 	cells [2][1 << 13]int64 // nanoseconds since epoch
@@ -79,7 +79,7 @@ func (l *Limiter) Take(now time.Time, key string) error {
 	return nil
 }
 
-// Refund gives back a token that Take removed.
+// Refund returns a token that Take removed.
 func (l *Limiter) Refund(key string) {
 	if l == nil {
 		return
@@ -90,7 +90,7 @@ func (l *Limiter) Refund(key string) {
 	*a, *b = *a-int64(l.interval), *b-int64(l.interval)
 }
 
-// Quota is a limit and what a key has left of it.
+// Quota is a limit and how much of it a key has left.
 type Quota struct {
 	Limit     int           // tokens in a full bucket; 0 if there is no limit
 	Window    time.Duration // to fill an empty bucket
@@ -98,7 +98,7 @@ type Quota struct {
 	Next      time.Duration // until the bucket gains a token
 }
 
-// Quota returns what a key has left.
+// Quota returns a key's remaining quota.
 func (l *Limiter) Quota(now time.Time, key string) Quota {
 	if l == nil {
 		return Quota{}

@@ -6,9 +6,9 @@ import (
 	"grapevine/store"
 )
 
-// Cover assigns each partition to one of its candidates, and uses few nodes: first this one, and
-// then whichever can take the most of what is left (greedy set cover). The same input gives the
-// same result. Partitions without a candidate are left out.
+// Cover assigns each partition to one of its candidates, using few nodes: first this one, and then
+// whichever can take the most remaining partitions (greedy set cover). It is deterministic.
+// Partitions without a candidate are left out.
 func Cover[Node ~string](self Node, partitions []store.Partition, candidates func(store.Partition) []Node) map[string][]store.Partition {
 	nodes, number := []Node{self}, map[Node]int{self: 0}
 	offers := [][]int{nil} // by node, the indexes of its partitions

@@ -11,25 +11,26 @@ import (
 )
 
 const (
-	// AskTime bounds the wait for one node's answer, unless GatherWithin says otherwise.
+	// QueryTimeout is how long Gather waits for one node's answer. GatherWithin takes a different
+	// timeout.
 	AskTime = time.Second
-	// maxRounds bounds the rounds of requests. Each asks other owners for the partitions
-	// that are still unanswered.
+	// maxRounds is the maximum number of request rounds. Each round queries other owners for the
+	// partitions that are still unanswered.
 	maxRounds = 3
 )
 
 // Nodes represents the nodes of the cluster. Only it interprets their names.
 type Nodes interface {
-	// Deal assigns partitions to nodes that are likely to answer for them and were not
-	// tried in vain. This node gets all that it can answer for; the rest is assigned so
-	// that few nodes are asked. A partition without any such node is left out.
+	// Assign assigns partitions to nodes that are likely to answer for them and have not already
+	// been tried. This node gets all that it can answer for; the rest are assigned to as few nodes
+	// as possible. A partition without any such node is left out.
 	Deal(partitions []store.Partition, tried func(node string, p store.Partition) bool) map[string][]store.Partition
 	// Partitions is the number of partitions, 0 while the ring is not known.
 	Partitions() int
 }
 
-// Ask queries a node for some partitions. Unanswered are those of them that the node does
-// not answer for. It must return when ctx ends.
+// Ask queries a node for some partitions. unanswered lists those that the node does not answer for.
+// It must return when ctx ends.
 type Ask[A any] func(ctx context.Context, node string, partitions []store.Partition) (answer A, unanswered []store.Partition, err error)
 
 // share is the query to one node, and its result.
@@ -41,8 +42,8 @@ type share[A any] struct {
 	err        error
 }
 
-// tries records which nodes failed, and which partitions a node did not answer for. Such
-// a node may still be asked for other partitions.
+// tries records which nodes failed, and which partitions a node did not answer for. A node of the
+// second kind may still be queried for other partitions.
 type tries struct {
 	failed map[string]bool
 	empty  map[nodePartition]bool
@@ -57,15 +58,15 @@ func (t tries) has(node string, p store.Partition) bool {
 	return t.failed[node] || t.empty[nodePartition{node, p}]
 }
 
-// Gather gets one answer for each partition, from any node, and passes the answers to
-// take one after another. It returns how many partitions were answered for, and notes a gap in the
-// context's store.Request unless all were. It fails only if none was: with store.ErrUnavailable,
-// or with a node's error if ctx has ended.
+// Gather gets one answer for each partition, from any node, and passes the answers to take one at a
+// time. It returns how many partitions were covered, and records a gap in the context's
+// store.Request unless all were. It fails only if none was: with store.ErrUnavailable, or with a
+// node's error if ctx has ended.
 func Gather[A any](ctx context.Context, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
 	return GatherWithin(ctx, AskTime, nodes, ask, take)
 }
 
-// GatherWithin is Gather for questions that take nodes longer than AskTime.
+// GatherWithin is like Gather, for queries that take longer than QueryTimeout.
 func GatherWithin[A any](ctx context.Context, askTime time.Duration, nodes Nodes, ask Ask[A], take func(A)) (store.Coverage, error) {
 	coverage := store.Coverage{Asked: nodes.Partitions()}
 	missing := make([]store.Partition, coverage.Asked)
@@ -138,7 +139,7 @@ func askAll[A any](ctx context.Context, askTime time.Duration, deal map[string][
 	askOne(largest)
 	out := make([]share[A], 0, len(deal))
 	for range deal {
-		out = append(out, <-answers) // all end with ctx
+		out = append(out, <-answers) // all queries return when ctx ends
 	}
 	return out
 }

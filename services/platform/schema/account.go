@@ -167,21 +167,20 @@ func Generation(row crdt.Row) string {
 	return string(f.Value)
 }
 
-// NextGeneration returns the mutation that ends all tokens of a user, and writes further fields of
-// the credential.
+// NextGeneration returns the mutation that revokes all of a user's tokens, and writes additional
+// fields of the credential.
 func NextGeneration(user string, now time.Time, further ...store.FieldValue) store.Mutation {
 	generation := social.NewID(uint16(slot(user)), now) // generations sort by time
 	return Set(Credential(user), append(further, Text(FieldGeneration, generation))...)
 }
 
-// UserRemoval returns the mutations that delete an account. Fan-out removes what it had.
+// UserRemoval returns the mutations that delete an account. Fan-out removes its data.
 func UserRemoval(user string) []store.Mutation {
 	return []store.Mutation{{Key: User(user), Op: store.Remove, If: store.IfExists}, Gone(Credential(user))}
 }
 
-// Rename returns the mutations that give a user another name; the first one changes the
-// user row. The caller must have claimed the name. Further fields are written to the user
-// row.
+// Rename returns the mutations that change a user's name; the first one changes the user row. The
+// caller must have claimed the name. Additional fields are written to the user row.
 func Rename(user, name string, further ...store.FieldValue) []store.Mutation {
 	bears := store.FieldValue{ID: FieldUsername, Value: []byte(name)}
 	return []store.Mutation{
@@ -206,7 +205,7 @@ func DecodeNotice(id string, row crdt.Row) (social.Notice, error) {
 		return social.Notice{}, fmt.Errorf("notice %s: %w", id, err)
 	}
 	at := time.UnixMilli(rec.At).UTC()
-	if at.Year() < 0 || at.Year() > 9999 { // beyond what RFC 3339 can say
+	if at.Year() < 0 || at.Year() > 9999 { // not representable in RFC 3339
 		return social.Notice{}, fmt.Errorf("notice %s: %w", id, ErrMalformed)
 	}
 	return social.Notice{

@@ -10,13 +10,13 @@ import (
 	"grapevine/store"
 )
 
-// ChangePlace is the key of how far a group of readers has followed the changes of a partition.
-// Services/changes has its value.
+// ChangePosition is the key of a consumer group's position in the changes of a partition.
+// services/changes defines its value.
 func ChangePlace(group string, p store.Partition) store.Key {
 	return store.Key{Slot: groupSlot(group), Family: FamilyChangePlace, Sort: fmt.Sprintf("%s%s%05d", group, separator, p)}
 }
 
-// ChangePlaces selects the rows of ChangePlace of a group.
+// ChangePositions selects a group's ChangePosition rows.
 func ChangePlaces(group string) store.Range {
 	return store.Range{Slot: groupSlot(group), Family: FamilyChangePlace, Prefix: group + separator, Limit: store.Slots}
 }
@@ -25,8 +25,8 @@ func groupSlot(group string) store.Slot {
 	return store.Slot(uint16(xxh3.HashString("group\x00" + group)))
 }
 
-// The kinds of rows about the keys of applications. Each is a Document. Revocations are rows of
-// their own, so that no concurrent write undoes them.
+// The kinds of row about application keys. Each is a Document. Revocations are separate rows, so
+// that no concurrent write can undo them.
 const (
 	KeyKnown    = "known"   // by the key's id: a social.ApplicationKey
 	KeyRevoked  = "revoked" // by the key's id: the time of the revocation
@@ -38,8 +38,8 @@ func ApplicationKey(kind, id string) store.Key {
 	return pair(FamilyApplicationKey, social.Operators, kind+separator+id)
 }
 
-// NeverPublic is the key of the fact that a deleted post or account was never public, so that the
-// public change feed does not name it. The key has a hash of the id.
+// NeverPublic is the key that records that a deleted post or account was never public, so that the
+// public change feed does not name it. The key contains a hash of the id.
 func NeverPublic(id string) store.Key {
 	return single(FamilyNeverPublic, social.DerivedID(uint16(slot(id)), time.UnixMilli(0), "never public", id))
 }

@@ -21,7 +21,7 @@ func ChannelMessage(channel, id string) store.Key {
 // Channel is the key of a private channel. Its value is the title.
 func Channel(owner, id string) store.Key { return pair(FamilyChannel, owner, id) }
 
-// ChannelMember is the key of a member of a private channel. Its owner is one.
+// ChannelMember is the key of a member of a private channel. The channel's owner is a member too.
 func ChannelMember(owner, id, member string) store.Key {
 	return pair(FamilyChannelMember, owner, id+separator+member)
 }

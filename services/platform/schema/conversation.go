@@ -13,7 +13,7 @@ import (
 // Direct is the key of a direct post among those that a user wrote or received.
 func Direct(user, post string) store.Key { return pair(FamilyDirect, user, post) }
 
-// ConversationRead is the key of how far a user has read a conversation.
+// ConversationRead is the key of a user's read marker in a conversation.
 func ConversationRead(user, conversation string) store.Key {
 	return pair(FamilyConversationRead, user, conversation)
 }
@@ -23,20 +23,19 @@ func ConversationHidden(user, conversation string) store.Key {
 	return ConversationRead(user, conversation+".hidden")
 }
 
-// DirectAdopted is the key of the mark that Direct has the posts which were delivered to a
-// user by nodes that do not write it.
+// DirectBackfilled is the key that marks a user's Direct rows as backfilled with the posts
+// delivered by nodes that do not write such rows.
 func DirectAdopted(user string) store.Key { return ConversationRead(user, "*") }
 
-// ConversationID returns the id of the conversation between the author of a direct post
-// and those whom it is for. It follows from who they are, so it is the same for all of
-// them and on every node.
+// ConversationID returns the id of the conversation between the author and recipients of a direct
+// post. It is derived from the participants, so it is the same for all of them and on every node.
 func ConversationID(author string, readers []string) string {
 	people := append(slices.Clone(readers), author)
 	slices.Sort(people)
 	return social.DerivedID(0, time.UnixMilli(0), slices.Compact(people)...)
 }
 
-// Directed is what a row of Direct says about the post.
+// DirectEntry is the value of a Direct row.
 type Directed struct {
 	Conversation string
 	By           string // the author
@@ -71,8 +70,8 @@ func DecodeDirect(row crdt.Row) (Directed, error) {
 	return Directed{Conversation: rec.Conversation, By: rec.By}, nil
 }
 
-// ReadTo returns the id of the last post that a row of ConversationRead marks as read, ""
-// if there is none. Of marks that devices set at the same time, the latest post counts.
+// ReadTo returns the id of the last post that a ConversationRead row marks as read, or "" if there
+// is none. If several devices set markers concurrently, the latest post wins.
 func ReadTo(row crdt.Row) (post string) {
 	for _, b := range row.Births {
 		post = max(post, string(b.Value))

@@ -95,7 +95,7 @@ const (
 	FamilyInvite    store.Family = 85
 	FamilyInviteUse store.Family = 86
 
-	// What is kept from counts and from the public change feed.
+	// Exclusions from counts and from the public change feed.
 	FamilyWithheld    store.Family = 87
 	FamilyDiscounted  store.Family = 88
 	FamilyNeverPublic store.Family = 89
@@ -129,24 +129,22 @@ const (
 	FamilyRestored store.Family = 120
 )
 
-// kinds declares every kind of row. All code that treats families differently reads this
-// table, so a new kind of row begins with a line here; CONTRIBUTING.md has the recipe. A
-// line says:
+// kinds declares every kind of row. All code that treats families differently reads this table, so
+// a new kind of row begins with a line here; CONTRIBUTING.md has the recipe. The columns are:
 //
-//  1. what operators call the rows;
-//  2. the parts of their key. The first says in whose slot they lie. A row whose key begins
-//     with that of an account, post, list, webhook or file is removed with it, even if it arrives
-//     later;
-//  3. whether a user's action writes them (source), or what they follow from;
-//  4. with what they end. A post, a list, a webhook and a queue end with their account, a file with
-//     what refers to it;
-//  5. who acts on a change of one: the leader of its partition; every owner, because it may
-//     meet rows that not all of them have yet; or nobody. Then nothing follows from it, and
-//     it stays if it arrives alone after what it belongs to has gone;
-//  6. whether an export of the account has them, and an import takes them;
+//  1. the name that operators see;
+//  2. the parts of the key. The first determines the slot. A row whose key begins with that of
+//     an account, post, list, webhook or file is removed with it, even if it arrives later;
+//  3. whether a user's action writes the rows (source), or what they are derived from;
+//  4. what they are deleted with. Posts, lists, webhooks and queues are deleted with their
+//     account, and a file with whatever refers to it;
+//  5. who processes a change: the partition's leader; every owner, because the row may interact
+//     with rows that not all owners have yet; or nobody. In the last case nothing is derived
+//     from the row, and it is kept if it arrives by itself after its parent was deleted;
+//  6. whether the rows are included in an account's export, and whether they are imported;
 //  7. whether replicas keep an index of them over all slots, for Rows.ScanIndex, and
-//     whether operators may not see whose they are;
-//  8. the version of the protocol replica/write that owners speak if they know the family.
+//     whether their account is hidden from operators;
+//  8. the version of the replica/write protocol spoken by owners that know the family.
 var kinds = [256]Kind{
 	// Accounts and their names.
 	FamilyUser:        {"account", "user", source, withAccount, nobody, imported, indexed, 1},
@@ -161,7 +159,7 @@ var kinds = [256]Kind{
 	FamilyIdempotency: {"idempotency keys", "user/key", source, withAccount, nobody, stays, plain, 1},
 	FamilyReach:       {"changes of visibility", "user/what", source, withAccount, leader, stays, plain, 3},
 
-	// How the owner of an account gets back in.
+	// Account recovery.
 	FamilyAddress:      {"email addresses", "user/address", source, withAccount, leader, stays, private, 3},
 	FamilyAddressee:    {"accounts of the address", "address/user", reverseOf(FamilyAddress), withAccount, leader, stays, private, 3},
 	FamilyRecoveryCode: {"recovery codes", "user/code", source, withAccount, leader, stays, private, 3},
@@ -171,7 +169,7 @@ var kinds = [256]Kind{
 	FamilyAppRevoked: {"revoked tokens of the app", "app/token", source, never, nobody, stays, plain, 4},
 	FamilyGrant:      {"authorized apps", "user/token", source, withAccount, leader, stays, private, 4},
 
-	// What two accounts are to each other.
+	// Relations between two accounts.
 	FamilyFollowing: {"following", "user/followee", source, withAccount, leader, imported, plain, 1},
 	FamilyFollower:  {"followers", "user/follower", reverseOf(FamilyFollowing), withAccount, leader, exported, plain, 1},
 	FamilyApplied:   {"follow requests sent", "user/followee", source, withAccount, leader, stays, plain, 3},
@@ -184,7 +182,7 @@ var kinds = [256]Kind{
 	FamilyMute:      {"mutes", "user/muted", source, withAccount, leader, imported, private, 1},
 	FamilyMutedBy:   {"mutes by others", "user/muter", reverseOf(FamilyMute), withAccount, leader, stays, private, 1},
 
-	// Posts, and where they are found.
+	// Posts and their indexes.
 	FamilyPost:         {"post", "post", source, withPost, nobody, imported, indexed, 1},
 	FamilyAuthorPost:   {"posts of the author", "user/post", from(FamilyPost), withPost, leader, stays, plain, 1},
 	FamilyEdit:         {"edits", "post/edit", source, withPost, leader, imported, plain, 1},
@@ -201,7 +199,7 @@ var kinds = [256]Kind{
 	FamilyDirect:           {"direct posts", "user/post", from(FamilyAuthorPost), withPost, nobody, stays, plain, 3},
 	FamilyConversationRead: {"conversations read", "user/conversation", source, withAccount, leader, stays, plain, 3},
 
-	// What users do with posts.
+	// Users' actions on posts.
 	FamilyLiked:      {"likes given", "user/post", source, withPost, leader, imported, plain, 1},
 	FamilyLike:       {"likes", "post/user", reverseOf(FamilyLiked), withPost, leader, stays, plain, 1},
 	FamilyReposted:   {"reposts made", "user/post", source, withPost, leader, stays, plain, 1},
@@ -227,7 +225,7 @@ var kinds = [256]Kind{
 	FamilyChannelMember:    {"members of channels", "user/private/member", source, withChannel, leader, stays, private, 3},
 	FamilyJoined:           {"channels joined", "user/owner/private", reverseOf(FamilyChannelMember), withChannel, leader, stays, private, 3},
 
-	// What a reader does not want to see, and how far the reader has come.
+	// A reader's filters and read markers.
 	FamilyContentFilter: {"filters", "user/filter/part", source, withAccount, leader, imported, private, 4},
 	FamilyMutedThread:   {"muted threads", "user/thread", source, withAccount, leader, imported, private, 4},
 	FamilyHomeMarker:    {"home marker", "user/timeline", source, withAccount, leader, stays, private, 4},
@@ -235,13 +233,15 @@ var kinds = [256]Kind{
 	// Web Push.
 	FamilyPush: {"push subscriptions", "user/token", source, withAccount, leader, stays, private, 4},
 
-	// Quotes, edits and the ends of polls, as causes of notifications. A deadline lies in the slot of its post.
+	// Quotes, edits and the ends of polls, as causes of notifications. A deadline is stored in the
+	// slot of its post.
 	FamilyQuote:        {"quotes", "post/quote", causedBy(FamilyAuthorPost), withPost, leader, stays, plain, 4},
 	FamilyEdited:       {"edits of reposted posts", "user/post", causedBy(FamilyEdit), withPost, leader, stays, plain, 4},
 	FamilyPollDeadline: {"deadline of a poll", "deadline/post", from(FamilyAuthorPost), withPost, leader, stays, indexed, 4},
 	FamilyPollEnded:    {"ended polls", "user/post", causedBy(FamilyPollDeadline), withPost, leader, stays, private, 4},
 
-	// Moderation. A report lies in the slot of its id, and goes with its row under the account.
+	// Moderation. A report is stored in the slot of its id, and is deleted with its index row under
+	// the account.
 	FamilyReport:    {"report", "state/report", source, withAccount, nobody, stays, indexed, 3},
 	FamilyReported:  {"reports on the account", "user/subject/reporter/report", source, withAccount, leader, stays, private, 3},
 	FamilyAction:    {"moderator actions", "action", source, never, nobody, stays, indexed, 3},
@@ -250,7 +250,8 @@ var kinds = [256]Kind{
 	FamilyInvite:    {"invitation", "invite", source, never, nobody, stays, indexed, 3},
 	FamilyInviteUse: {"invitation uses", "invite/number", source, never, nobody, stays, plain, 3},
 
-	// What suspended and silenced accounts did. The target, and the first part of the reverse row's key, may be a post.
+	// Actions of suspended and silenced accounts. The target, and the first part of the reverse
+	// row's key, may be a post.
 	FamilyWithheld:   {"withheld interactions", "user/family/other/target", from(FamilyReach), withAccount, leader, stays, private, 4},
 	FamilyDiscounted: {"withheld interactions of others", "user/actor/family/other", reverseOf(FamilyWithheld), withAccount, leader, stays, private, 4},
 
@@ -269,13 +270,13 @@ var kinds = [256]Kind{
 	FamilyApplicationKey: {"keys of applications", "community/kind/id", source, never, nobody, stays, plain, 4},
 	FamilyNeverPublic:    {"deletion that the public feed omits", "name", from(FamilyPost, FamilyUser), never, nobody, stays, indexed, 4},
 
-	// Files. One ends with what refers to it: whoever removes that removes the file.
+	// Files. Code that removes the row referring to a file also removes the file.
 	FamilyFile:      {"file", "file", source, withFile, leader, stays, plain, 3},
 	FamilyPiece:     {"file pieces", "file/offset/block", source, withFile, leader, stays, plain, 3},
 	FamilyBlockUse:  {"block references", "block/file/offset", reverseOf(FamilyPiece), withFile, nobody, stays, indexed, 3},
 	FamilyLooseFile: {"new file", "file", from(FamilyFile), withFile, nobody, stays, indexed, 3},
 
-	// The object store. An object and a part go with the files to which they refer.
+	// The object store. An object or part is deleted together with the file that it refers to.
 	FamilyAccessKey:  {"access keys", "user/key", source, withAccount, leader, stays, private, 3},
 	FamilyBucketName: {"bucket name claim", "name", source, withAccount, nobody, stays, plain, 3},
 	FamilyBucket:     {"buckets", "user/bucket", source, withBucket, leader, stays, plain, 3},
@@ -283,12 +284,12 @@ var kinds = [256]Kind{
 	FamilyUpload:     {"multipart uploads", "user/bucket/upload", source, withBucket, leader, stays, indexed, 3},
 	FamilyUploadPart: {"upload parts", "user/bucket/upload/part", source, withUpload, leader, stays, plain, 3},
 
-	// Pictures, videos and sounds. Their files end with these rows.
+	// Images, video and audio. Their files are deleted with these rows.
 	FamilyPostMedia:      {"post media", "post/file", source, withPost, leader, stays, plain, 3},
 	FamilyProfilePicture: {"profile images", "user/file", source, withAccount, leader, stays, plain, 3},
 
-	// Jobs. They change often, and nothing follows from it but what services/jobs does. A job goes
-	// with its place.
+	// Jobs. They change often, and only services/jobs acts on the changes. A job is deleted with
+	// its JobPlace row.
 	FamilyQueue:       {"queues", "user/queue", source, withQueue, leader, stays, indexed, 3},
 	FamilyJob:         {"jobs", "user/job", source, withAccount, nobody, stays, plain, 3},
 	FamilyJobPlace:    {"job index", "user/queue/place", source, withQueue, nobody, stays, plain, 3},
@@ -309,8 +310,8 @@ type Kind struct {
 	Wire    uint8
 }
 
-// Origin says where the rows of a family come from. Those that are not a source are
-// derived: by services/fanout, or with the write of their source if both lie in one slot.
+// Origin describes where the rows of a family come from. Rows that are not a source are derived: by
+// services/fanout, or in the same write as their source if both are in one slot.
 type Origin struct {
 	how uint8
 	of  []store.Family
@@ -325,16 +326,16 @@ const (
 
 var source = Origin{how: bySource}
 
-// reverseOf: on the other side, the row says what its source says on the user's. Its key has
-// the parts of the source's, with the last one first.
+// reverseOf declares a reverse index: the row repeats its source in the other party's slot. Its key
+// has the parts of the source's key, with the last one first.
 func reverseOf(f store.Family) Origin { return Origin{byReversal, []store.Family{f}} }
 
-// causedBy: the value of the row is a Cause, which names the user who acted.
+// causedBy declares a row whose value is a Cause, which names the acting user.
 func causedBy(of ...store.Family) Origin { return Origin{byCause, of} }
 
 func from(of ...store.Family) Origin { return Origin{byOthers, of} }
 
-// Ends says with what a row ends.
+// Lifetime specifies what a row is deleted with.
 type Ends uint8
 
 const (
@@ -350,7 +351,7 @@ const (
 	withChannel
 )
 
-// Acts says who acts on a change of a row.
+// Handler specifies which owners process a change to a row.
 type Acts uint8
 
 const (
@@ -359,16 +360,16 @@ const (
 	everyOwner
 )
 
-// Takeout says whether a row is in an export of its account.
+// Takeout specifies whether a row is included in an export of its account.
 type Takeout uint8
 
 const (
 	stays    Takeout = iota + 1 // not in an export
-	exported                    // for the reader of the file: an import skips it
-	imported                    // exported, and taken by an import
+	exported                    // exported for information only: an import skips it
+	imported                    // exported and imported
 )
 
-// Trait is what else is special about a family.
+// Trait is any other special property of a family.
 type Trait uint8
 
 const (

@@ -33,8 +33,8 @@ func TestEveryKindOfRowIsDeclaredInFull(t *testing.T) {
 	}
 }
 
-// TestWhatLiesUnderAThingEndsWithIt compares what is declared with the keys, by which rows
-// are found when an account, a post, a list or a webhook is deleted.
+// TestChildRowsAreDeletedWithTheirParent compares the declarations with the keys, which are used to
+// find rows when an account, post, list or webhook is deleted.
 func TestWhatLiesUnderAThingEndsWithIt(t *testing.T) {
 	t.Parallel()
 	for _, thing := range []store.Family{schema.FamilyUser, schema.FamilyPost, schema.FamilyList, schema.FamilyWebhook, schema.FamilyFile} {
@@ -112,7 +112,7 @@ func TestAnActAndItsReverseRowAreFoundFromEachOther(t *testing.T) {
 	}
 }
 
-// The families of builds to come have no declaration here.
+// Families of future builds have no declaration here.
 func TestAnUnknownFamilyHasNoConsequences(t *testing.T) {
 	t.Parallel()
 	k := store.Key{Family: 250, Sort: "a/b"}

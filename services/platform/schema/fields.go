@@ -12,13 +12,14 @@ const (
 	FieldUsername    uint8 = 4 // of the credential row, too
 	FieldSignedUp    uint8 = 5 // the sign-up request was repeated
 	FieldHeader      uint8 = 6
-	FieldProfile     uint8 = 7 // the lines that the user adds to the profile, all together
+	FieldProfile     uint8 = 7 // all of the user's custom profile fields
 
 	FieldLocked       uint8 = 8
 	FieldUnsearchable uint8 = 9
 	FieldMutedWords   uint8 = 10
 
-	// The owner never writes these, so nothing that it does in a split undoes them.
+	// The account's owner never writes these, so the owner's writes during a split cannot undo
+	// them.
 	FieldRole      uint8 = 11
 	FieldSilenced  uint8 = 12
 	FieldSuspended uint8 = 13 // the id of the action
@@ -31,8 +32,8 @@ const (
 	FieldFilters           uint8 = 30 // the account has had filters or muted threads at some time
 )
 
-// The fields of a credential row besides FieldUsername, which is there because the row
-// outlives the user row, and because its change is what fan-out acts on.
+// The fields of a credential row. It also has FieldUsername, because the row outlives the user row,
+// and because fan-out processes changes to this row.
 const (
 	FieldGone       uint8 = 1 // of an author post row, too: see Gone
 	FieldHash       uint8 = 2
@@ -44,7 +45,7 @@ const (
 	FieldFactorUsed uint8 = 9 // the time step of the latest code that was accepted
 )
 
-// The fields of a notice of what a moderator did.
+// The fields of a notice of a moderator's action.
 const (
 	FieldNoticeAct    uint8 = 1
 	FieldNoticeReason uint8 = 2
@@ -56,10 +57,10 @@ const (
 // sign-up claimed the name.
 const FieldClaimKey uint8 = 1
 
-// FieldExpires says until when the latest token of a log-in is valid.
+// FieldExpires is the expiry time of a login's latest token.
 const FieldExpires uint8 = 1
 
-// FieldSince says when an imported follow or like was made at its source.
+// FieldSince is the time at which an imported follow or like was originally made.
 const FieldSince uint8 = 1
 
 // FieldRepeated marks an idempotency row whose request was repeated.
@@ -68,9 +69,9 @@ const FieldRepeated uint8 = 1
 // The fields of a post row.
 const (
 	FieldEdit          uint8 = 1
-	FieldEditMentions  uint8 = 2 // the users that the text of FieldEdit mentions; valid if both are of one write. An edit row has it, too
-	FieldNamed         uint8 = 3 // whom the text calls by which name; valid if it is of the write of FieldEdit or there is none. See Named
-	FieldMedia         uint8 = 4 // all pictures, videos and sounds of the post
+	FieldEditMentions  uint8 = 2 // the users that FieldEdit's text mentions; valid if both come from the same write. An edit row has it too
+	FieldNamed         uint8 = 3 // the user that each name in the text refers to; valid if written with FieldEdit, or if there is no edit. See Named
+	FieldMedia         uint8 = 4 // all images, video and audio of the post
 	FieldWarning       uint8 = 5
 	FieldSensitive     uint8 = 6
 	FieldMarked        uint8 = 7 // as sensitive, by a moderator
@@ -79,17 +80,17 @@ const (
 	FieldPinned        uint8 = 10
 	FieldUnlisted      uint8 = 11 // of an author post row, too: see visibilityNumber
 	FieldLanguage      uint8 = 12
-	FieldTo            uint8 = 13 // the recipients of a followers-only post. A release that does not know it shows the post to followers alone
+	FieldTo            uint8 = 13 // the recipients of a followers-only post. A release that does not know it shows the post only to followers
 	FieldDecided       uint8 = 14 // of an author post row, too: see Decide
-	FieldMediaDuration uint8 = 15 // of its video or sound
-	FieldThread        uint8 = 21 // of a reply: the id of the first post above it
+	FieldMediaDuration uint8 = 15 // of its video or audio
+	FieldThread        uint8 = 21 // of a reply: the id of the thread's root post
 	FieldRepostOf      uint8 = 20
 	FieldImported      uint8 = 32
 )
 
-// The fields of an author post row besides FieldGone: what else is derived from the post.
-// They are here because the row outlives the post. Tags are those of the first text of a
-// public post; those of later texts are in its edits.
+// The fields of an author post row other than FieldGone, which list what else is derived from the
+// post. They are here because the row outlives the post. Tags are those of a public post's original
+// text; those of later texts are in its edits.
 const (
 	FieldTags        uint8 = 20
 	FieldMentions    uint8 = 21
@@ -106,10 +107,10 @@ const (
 	FieldDismissed uint8 = 2
 )
 
-// FieldVersion counts, on the row of a marker, how often it was moved.
+// FieldVersion counts how often a marker row was updated.
 const FieldVersion uint8 = 1
 
-// FieldFilterPart has the Document of a filter's rule, keyword or post.
+// FieldFilterPart holds the Document of a filter's rule, keyword or post.
 const FieldFilterPart uint8 = 1
 
 // FieldTitle is the title of a renamed list.
@@ -129,24 +130,24 @@ const (
 // is never combined with the times of another.
 const FieldProgress uint8 = 1
 
-// FieldMatter says, on a delivery row, what the event is about beyond its subject.
+// FieldEventDetails holds the EventDetails of a delivery row.
 const FieldMatter uint8 = 2
 
-// FieldAct says, on a delivery row that was accepted, of which act it told.
+// FieldAct records, on the row of an accepted delivery, which action it reported.
 const FieldAct uint8 = 3
 
 // The fields of a file row.
 const (
-	FieldContent uint8 = 1 // what the file holds, once all of it is there
+	FieldContent uint8 = 1 // describes the content, once it is complete
 	FieldKept    uint8 = 2 // something refers to the file
-	FieldDue     uint8 = 3 // nothing did after a day
+	FieldDue     uint8 = 3 // nothing referred to it after a day
 	FieldHeld    uint8 = 4 // the job that needs the file
-	FieldReport  uint8 = 5 // the report whose evidence the file is
+	FieldReport  uint8 = 5 // the report that uses the file as evidence
 
-	FieldMedium      uint8 = 10 // what picture, video or sound the file is
-	FieldDescription uint8 = 11 // of what is to be seen or heard
+	FieldMedium      uint8 = 10 // the metadata of an image, video or audio file
+	FieldDescription uint8 = 11 // the alt text
 	FieldUsedBy      uint8 = 12 // the post or account that shows the file
-	FieldDuration    uint8 = 15 // of a video or sound, in seconds
+	FieldDuration    uint8 = 15 // of video or audio, in milliseconds
 )
 
 // The fields of a bucket row.
@@ -165,7 +166,8 @@ const (
 	FieldObjectPartSums uint8 = 3
 )
 
-// FieldEvidence has, on an open report, the ids of the copies of the post's media by those of the originals.
+// FieldEvidence holds, on an open report, a map from the ids of the post's media to the ids of
+// their copies.
 const FieldEvidence uint8 = 1
 
 // The fields of a job row.
@@ -179,14 +181,14 @@ const (
 // FieldPaused is set on the row of a queue whose workers get no jobs.
 const FieldPaused uint8 = 1
 
-// FieldUntil says, on the place of a leased job, until when it is leased.
+// FieldUntil holds the expiry time of a lease, on the leased job's JobPlace row.
 const FieldUntil uint8 = 1
 
-// FieldPlanned says from when on the next time of a schedule counts.
+// FieldPlanned holds the time from which a schedule's next run is computed.
 const FieldPlanned uint8 = 1
 
-// fields are the fields of each kind of row, with what operators call them. A number that
-// is used twice within a kind does not compile.
+// fields lists the fields of each kind of row, with the names that operators see. A number that is
+// used twice within a kind does not compile.
 var fields = map[store.Family]map[uint8]string{
 	FamilyUser: {
 		FieldDisplayName: "display name", FieldBio: "bio", FieldAvatar: "avatar", FieldUsername: "username",
@@ -241,5 +243,6 @@ var fields = map[store.Family]map[uint8]string{
 	FamilySchedule: {FieldPlanned: "planned up to"},
 }
 
-// FieldName returns what operators call a field, "" if the kind of row has no such field.
+// FieldName returns the name of a field as shown to operators, or "" if the kind of row has no such
+// field.
 func FieldName(f store.Family, field uint8) string { return fields[f][field] }

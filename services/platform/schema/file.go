@@ -13,23 +13,23 @@ import (
 // contentVersion is the version of the record in FieldContent.
 const contentVersion = 1
 
-// Content says what a file holds.
+// Content describes the content of a file.
 type Content struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint8
 	Size    int64
 	MD5     []byte
-	Pieces  int // how many rows of Piece it has
+	Pieces  int // the number of Piece rows
 }
 
 // File is the key of a file. Its id has the slot of the file's owner.
 func File(file string) store.Key { return single(FamilyFile, file) }
 
-// LooseFile is the key of a row beside a new file. It leads to the file when that is due to
-// go unless something refers to it.
+// UnreferencedFile is the key of an index row for a new file. It is used to find the file when it
+// expires, unless something refers to it by then.
 func LooseFile(file string) store.Key { return single(FamilyLooseFile, file) }
 
-// Piece is the key of the fact that a file has the content of a block from an offset on.
+// Piece is the key that records that a file contains a block at an offset.
 func Piece(file string, offset int64, block string) store.Key {
 	return pair(FamilyPiece, file, fmt.Sprintf("%016x%s%s", offset, separator, block))
 }
@@ -40,7 +40,7 @@ func Pieces(file string, offset int64, limit int) store.Range {
 	return Of(FamilyPiece, file, fmt.Sprintf("%016x", offset), false, limit)
 }
 
-// PieceAt selects the row of Piece that has the content of a file at an offset.
+// PieceAt selects the Piece row that contains the given offset of a file.
 func PieceAt(file string, offset int64) store.Range {
 	return Of(FamilyPiece, file, fmt.Sprintf("%016x", offset+1), true, 1)
 }
@@ -57,7 +57,7 @@ func SplitPiece(k store.Key) (file string, offset int64, block string, err error
 	return parts[0], offset, parts[2], nil
 }
 
-// blockSlot returns the slot of a block, which its name begins with.
+// blockSlot returns the slot of a block, which is the beginning of its name.
 func blockSlot(block string) store.Slot {
 	b, err := hex.DecodeString(block[:min(4, len(block))])
 	if err != nil || len(b) < 2 {
@@ -72,7 +72,7 @@ func EncodeContent(c Content) []byte {
 	return encode(c)
 }
 
-// DecodeContent reads what a file holds from its row, and false if the file is not complete.
+// DecodeContent reads the Content of a file's row. It returns false if the file is incomplete.
 func DecodeContent(file string, row crdt.Row) (c Content, complete bool, err error) {
 	f, complete := row.Field(FieldContent)
 	if !complete {
@@ -84,8 +84,8 @@ func DecodeContent(file string, row crdt.Row) (c Content, complete bool, err err
 	return c, true, nil
 }
 
-// KeepFile returns the mutation that makes a file stay, to be written together with the row
-// that refers to it. The write fails with store.ErrNotFound if the file is gone.
+// KeepFile returns the mutation that marks a file as kept. Write it together with the row that
+// refers to the file. The write fails with store.ErrNotFound if the file is gone.
 func KeepFile(file string) store.Mutation {
 	return store.Mutation{Key: File(file), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: FieldKept, Value: []byte{1}}}}
 }
@@ -96,14 +96,14 @@ func IsKept(row crdt.Row) bool {
 	return kept
 }
 
-// HoldFile returns the mutation that makes a file stay for as long as a job of a user does, to be
-// written together with the job. The write fails with store.ErrNotFound if the file is gone.
+// HoldFile returns the mutation that retains a file for as long as a user's job exists. Write it
+// together with the job. The write fails with store.ErrNotFound if the file is gone.
 func HoldFile(file, user, job string) store.Mutation {
 	return store.Mutation{Key: File(file), Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: FieldHeld, Value: []byte(Job(user, job).Sort)}}}
 }
 
-// Holder returns the key of the job or the open report for which the file of a row was held last, and
-// false if it never was.
+// Holder returns the key of the job or open report that last held the file of a row, and false if
+// it was never held.
 func Holder(row crdt.Row) (store.Key, bool) {
 	if report := TextOf(row, FieldReport); report != "" {
 		return Report(social.ReportOpen, report), true
@@ -112,7 +112,7 @@ func Holder(row crdt.Row) (store.Key, bool) {
 	return keyOf(FamilyJob, string(f.Value)), held
 }
 
-// IsLoose reports whether the file of a row goes when it is a day old.
+// IsUnreferenced reports whether the file of a row will be deleted when it is a day old.
 func IsLoose(row crdt.Row) bool {
 	_, held := row.Field(FieldHeld)
 	return !held && !IsKept(row) && !IsSet(row, FieldReport)

@@ -20,7 +20,7 @@ func FilterPart(user, filter, part string) store.Key {
 // MutedThread is the key of a thread that a user mutes, by the id of its first post.
 func MutedThread(user, thread string) store.Key { return pair(FamilyMutedThread, user, thread) }
 
-// MutedWordsFilter returns the rule that a user's muted words follow until the user changes it.
+// MutedWordsFilter returns the default rule for a user's muted words.
 func MutedWordsFilter(user string) social.FilterRule {
 	return social.FilterRule{
 		ID: social.DerivedID(uint16(slot(user)), social.TimeOf(user), "muted words", user), Title: "Muted words", Action: social.FilterHide,
@@ -33,7 +33,7 @@ func MutedWord(filter, word string) social.FilterKeyword {
 	return social.FilterKeyword{ID: social.DerivedID(uint16(slot(filter)), time.UnixMilli(0), filter, word), Keyword: word, WholeWord: true}
 }
 
-// maxFilterRows leaves room for requests that exceeded the limits together.
+// maxFilterRows leaves room for concurrent requests that exceeded the limits.
 const maxFilterRows = 2 * (social.MaxContentFilters + social.MaxFilterEntries)
 
 // Filters is the stored state of a user's filters.

@@ -148,7 +148,7 @@ func FuzzDecodeAudience(f *testing.F) {
 	})
 }
 
-// Every accepted cursor addresses one place of a list.
+// Every accepted cursor identifies one position in a list.
 func FuzzVerifyCursor(f *testing.F) {
 	f.Add(social.DerivedID(1, at))
 	f.Add("")

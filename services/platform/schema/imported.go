@@ -11,10 +11,9 @@ import (
 	"grapevine/store"
 )
 
-// Imported is the key of what became here of an account or post that came from elsewhere.
-// Source names where from, kind what it is, and id is the one that it has there. The row stays
-// for good, so that what was deleted here does not come back with the same file. It holds
-// nothing but the id here.
+// Imported is the key of the mapping from an imported account or post to its local id. source names
+// the origin, kind is the type of object, and id is its id at the origin. The row is permanent, so
+// that importing the same file again does not restore deleted data. It holds only the local id.
 func Imported(source, kind, id string) store.Key {
 	sum := sha256.Sum256([]byte(strings.Join([]string{source, kind, id}, "\x00")))
 	return store.Key{
@@ -30,14 +29,14 @@ type importedRecord struct {
 	Made    bool
 }
 
-// EncodeImported returns the value of such a row. Made says that the thing was written. Before,
-// the row only keeps its id.
+// EncodeImported returns the value of an Imported row. made means that the object was written;
+// until then the row only reserves its id.
 func EncodeImported(id string, made bool) []byte {
 	return encode(importedRecord{Version: importedVersion, ID: id, Made: made})
 }
 
-// DecodeImported reads such a row. If several requests kept an id at once, on two sides of a
-// network split, the first one stands.
+// DecodeImported reads an Imported row. If requests on two sides of a network split each reserved
+// an id, the lowest wins.
 func DecodeImported(row crdt.Row) (id string, made bool, err error) {
 	for _, birth := range row.Births {
 		var rec importedRecord

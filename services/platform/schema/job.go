@@ -26,26 +26,26 @@ const (
 // Queue is the key of a user's queue of jobs. The row has no value.
 func Queue(user, queue string) store.Key { return pair(FamilyQueue, user, queue) }
 
-// Job is the key of a user's job. The row has all of it but what a lease says.
+// Job is the key of a user's job. The row holds everything about the job except its lease.
 func Job(user, job string) store.Key { return pair(FamilyJob, user, job) }
 
-// JobKey is the key of the fact that a job with some key waits in a queue.
+// JobKey is the key that records that a job with the given key is waiting in a queue.
 func JobKey(user, queue, key string) store.Key {
 	sum := sha256.Sum256([]byte(key))
 	return pair(FamilyJobKey, user, queue+separator+base64.RawURLEncoding.EncodeToString(sum[:16]))
 }
 
-// JobPlace is the position of a job in its queue. Its row exists while the job is there, so of
-// several writes that move the job from one place only the first succeeds.
+// JobPlace is the position of a job in its queue. Its row exists while the job is in that position,
+// so if several writes move the job from the same position, only the first succeeds.
 type JobPlace struct {
 	State    social.JobState
 	Priority int       // of a waiting job
-	At       time.Time // when a waiting job is due, or an ended one ended; to the millisecond
+	At       time.Time // when a waiting job is due, or a finished one ended; in millisecond precision
 	Job      string
 	Lease    string // of a leased job
 }
 
-// The first part of a place is the state: those of one state lie together. Waiting jobs are
+// The first part of a place is the state, so jobs in the same state are adjacent. Waiting jobs are
 // in the order in which they are leased.
 var placeStates = map[social.JobState]string{
 	social.JobWaiting: "w", social.JobLeased: "l", social.JobDone: "d", social.JobDead: "x",
@@ -142,7 +142,7 @@ func LeasesOf(user, queue, job string) store.Range {
 	return r
 }
 
-// JobRecord is what is stored of a job.
+// JobRecord is the stored form of a job.
 type JobRecord struct {
 	ID          string
 	Queue       string
@@ -161,17 +161,17 @@ type JobRecord struct {
 	Duplicates []JobPlace
 }
 
-// JobStatus is the part of a job that changes. A lease leaves it as it is.
+// JobStatus is the mutable part of a job. Leasing the job does not change it.
 type JobStatus struct {
 	State    social.JobState // never JobLeased
 	Attempts int
 	At       time.Time // when it is due, or ended; to the millisecond
 	Error    string
-	Lease    string // under which the last attempt was made; empty before the first
-	Keyed    bool   // the row of its JobKey is there for this job
+	Lease    string // the lease of the last attempt; empty before the first
+	Keyed    bool   // the JobKey row belongs to this job
 }
 
-// Place returns the job's place, unless a worker has it.
+// Place returns the job's place when it is not leased.
 func (j JobRecord) Place() JobPlace {
 	p := JobPlace{State: j.State, At: j.At, Job: j.ID}
 	if j.State == social.JobWaiting {
@@ -214,7 +214,7 @@ type errorRecord struct {
 	Error   string
 }
 
-// originRecord has what an id that is derived from an Idempotency-Key does not tell.
+// originRecord holds the information that an id derived from an Idempotency-Key does not contain.
 type originRecord struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint8
@@ -222,8 +222,8 @@ type originRecord struct {
 	Once    string // the Sort of the idempotency row
 }
 
-// NewJob returns the mutation that makes the row of a job. The write fails with store.ErrExists
-// if a job has the id.
+// NewJob returns the mutation that creates a job's row. The write fails with store.ErrExists if the
+// id is taken.
 func NewJob(user string, j JobRecord) store.Mutation {
 	fields := j.fields()
 	if j.Once != (store.Key{}) {
@@ -280,9 +280,9 @@ func DecodeJob(id string, row crdt.Row) (JobRecord, error) {
 	return j, nil
 }
 
-// readStatus reads the status of a job. Nodes that added the same job without knowing of each
-// other have left one each. The latest wins, but those that follow an attempt come first: a
-// repeated request must not revive a job that has ended.
+// readStatus reads the status of a job. Nodes that added the same job independently have each
+// written one. The latest wins, but a status written after an attempt takes precedence: a retried
+// request must not restart a finished job.
 func (j *JobRecord) readStatus(row crdt.Row) (err error) {
 	attempted := crdt.Row{Births: row.Births}
 	for _, f := range row.Fields {
@@ -343,18 +343,18 @@ func (j *JobRecord) readErrors(row crdt.Row) error {
 	return err
 }
 
-// LeaseUntil returns the field that says on the place of a leased job until when it is.
+// LeaseUntil returns the field that stores a lease's expiry time on the job's JobPlace row.
 func LeaseUntil(at time.Time) store.FieldValue {
 	return store.FieldValue{ID: FieldUntil, Value: EncodeTime(at)}
 }
 
-// DecodeLease returns until when a job is leased, from the row of its place.
+// DecodeLease returns a lease's expiry time from the job's JobPlace row.
 func DecodeLease(row crdt.Row) (time.Time, error) {
 	f, _ := row.Field(FieldUntil)
 	return decodeTime(f.Value)
 }
 
-// Schedule is the key of what puts jobs into a user's queue at certain times.
+// Schedule is the key of a schedule that adds jobs to a user's queue at certain times.
 func Schedule(user, queue, name string) store.Key {
 	return pair(FamilySchedule, user, queue+separator+name)
 }
@@ -375,8 +375,8 @@ type scheduleRecord struct {
 	Payload []byte
 }
 
-// NewSchedule returns the mutation that makes a schedule, or replaces it. Its next time follows
-// the one given.
+// NewSchedule returns the mutation that creates or replaces a schedule. Its next run is the first
+// after the given time.
 func NewSchedule(user string, s social.JobSchedule, after time.Time) store.Mutation {
 	return store.Mutation{
 		Key: Schedule(user, s.Queue, s.Name), Op: store.Put, Fields: []store.FieldValue{{ID: FieldPlanned, Value: EncodeTime(after)}},
@@ -384,13 +384,13 @@ func NewSchedule(user string, s social.JobSchedule, after time.Time) store.Mutat
 	}
 }
 
-// Planned returns the mutation that notes up to when the jobs of a schedule were made. The write
-// fails if it is gone.
+// SetPlanned returns the mutation that records the time up to which a schedule's jobs were created.
+// The write fails if the schedule is gone.
 func Planned(k store.Key, upTo time.Time) store.Mutation {
 	return store.Mutation{Key: k, Op: store.Update, If: store.IfExists, Fields: []store.FieldValue{{ID: FieldPlanned, Value: EncodeTime(upTo)}}}
 }
 
-// DecodeSchedule reads the row of a schedule. Its next time follows the one returned.
+// DecodeSchedule reads the row of a schedule. Its next run is the first after the returned time.
 func DecodeSchedule(k store.Key, row crdt.Row) (s social.JobSchedule, after time.Time, err error) {
 	value, err := birthValue(row)
 	if err != nil {

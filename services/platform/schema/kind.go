@@ -27,8 +27,8 @@ func Kinds() iter.Seq2[store.Family, Kind] {
 // Rows.ScanIndex.
 func Indexed(f store.Family) bool { return kinds[f].Trait == indexed }
 
-// Cached reports whether requests may read a family from the cache of rows. These are the families from which
-// pages and profiles are made. Others are rarely read twice, or decide what a write does.
+// Cached reports whether requests may read a family from the row cache. These are the families that
+// pages and profiles are built from. Others are rarely read twice, or determine what a write does.
 func Cached(f store.Family) bool {
 	switch f {
 	case FamilyUser, FamilyCredential, FamilyRevoked, FamilyName,
@@ -42,8 +42,8 @@ func Cached(f store.Family) bool {
 	}
 }
 
-// Stamp returns a number that grows with the time of the post in a key, for the rows that new
-// posts make most of, and 0 for others.
+// Stamp returns a number that increases with the time of the post in a key, for the families in
+// which new posts create the most rows, and 0 for others.
 func Stamp(k store.Key) (stamp uint64) {
 	const id, time = 26, 10 // characters
 	if len(k.Sort) < id || k.Family != FamilyPost && k.Family != FamilyAuthorPost && k.Family != FamilyHome && k.Family != FamilyTagged {
@@ -78,37 +78,37 @@ func (k Kind) NamesActor() bool { return k.Origin.how == byCause }
 // From reports whether the rows are derived from those of another family.
 func (k Kind) From(f store.Family) bool { return slices.Contains(k.Origin.of, f) }
 
-// HasConsequences reports whether something follows from a change of a row.
+// HasConsequences reports whether a change to a row has to be processed by fan-out.
 func (k Kind) HasConsequences() bool { return k.Acts > nobody }
 
-// ForEveryOwner reports whether every owner acts on a change of a row, not only the leader.
+// ForEveryOwner reports whether every owner processes a change to a row, not only the leader.
 func (k Kind) ForEveryOwner() bool { return k.Acts == everyOwner }
 
-// IsPrivate reports whether operators may not see whose rows they are.
+// IsPrivate reports whether the account that the rows belong to is hidden from operators.
 func (k Kind) IsPrivate() bool { return k.Trait == private }
 
-// IsImported reports whether an import takes the rows.
+// IsImported reports whether an import restores the rows.
 func (k Kind) IsImported() bool { return k.Takeout == imported }
 
-// thing returns the family of the things with which rows end, 0 if they never do.
+// parent returns the family of the parent that rows are deleted with, or 0 if there is none.
 func (e Ends) thing() store.Family {
 	return [...]store.Family{withAccount: FamilyUser, withPost: FamilyPost, withList: FamilyList, withWebhook: FamilyWebhook, withFile: FamilyFile, withBucket: FamilyBucket, withUpload: FamilyUpload, withQueue: FamilyQueue, withChannel: FamilyChannel}[e]
 }
 
-// EndsWith reports whether rows end with a thing: an account (FamilyUser), post, list,
+// DeletedWith reports whether rows are deleted with a parent: an account (FamilyUser), post, list,
 // webhook or file.
 func (k Kind) EndsWith(thing store.Family) bool {
 	return k.Ends > never && (thing == FamilyUser && k.Ends != withFile || thing == k.Ends.thing())
 }
 
-// under reports whether the keys of rows begin with that of a thing.
+// under reports whether the keys of rows begin with the key of a parent.
 func (k Kind) under(thing store.Family) bool {
 	rest, ok := strings.CutPrefix(k.Key, kinds[thing].Key)
 	return ok && strings.HasPrefix(rest, separator)
 }
 
-// Under returns the families whose rows lie under a thing and end with it: an account
-// (FamilyUser), post, list, webhook or file.
+// Under returns the families whose rows are stored under a parent and deleted with it. The parent
+// is an account (FamilyUser), post, list, webhook or file.
 func Under(thing store.Family) []store.Family {
 	var under []store.Family
 	for f, k := range Kinds() {
@@ -119,14 +119,14 @@ func Under(thing store.Family) []store.Family {
 	return under
 }
 
-// Below selects up to limit rows of a family that lie under a thing. After, when not
-// empty, is the Sort of the last row already seen.
+// Below selects up to limit rows of a family under a parent. after, if not empty, is the Sort of
+// the last row already seen.
 func Below(thing store.Key, f store.Family, after string, limit int) store.Range {
 	return store.Range{Slot: thing.Slot, Family: f, Prefix: thing.Sort + separator, After: after, Limit: limit}
 }
 
-// Thing returns the key of the post, list, webhook or file under which a row lies, and false if
-// there is none.
+// Parent returns the key of the post, list, webhook or file that a row is stored under, and false
+// if there is none.
 func Thing(k store.Key) (store.Key, bool) {
 	kind := kinds[k.Family]
 	if kind.Ends <= withAccount || !kind.under(kind.Ends.thing()) {
@@ -137,7 +137,7 @@ func Thing(k store.Key) (store.Key, bool) {
 	return store.Key{Slot: k.Slot, Family: thing, Sort: strings.Join(parts, separator)}, true
 }
 
-// Account returns the id of the account under which a row lies, "" if there is none.
+// Account returns the id of the account that a row is stored under, or "" if there is none.
 func Account(k store.Key) string {
 	if !kinds[k.Family].under(FamilyUser) {
 		return ""
@@ -146,7 +146,7 @@ func Account(k store.Key) string {
 	return user
 }
 
-// reverses are the families of reverse index rows by those of their sources.
+// reverses maps each source family to the family of its reverse index rows.
 var reverses = func() (of [256]store.Family) {
 	for f, k := range Kinds() {
 		if k.IsReverse() {
@@ -156,9 +156,9 @@ var reverses = func() (of [256]store.Family) {
 	return of
 }()
 
-// Pair returns the keys of an act: the source row in the slot of who acted, and its reverse index row
-// beside the account, post or channel concerned. K is the key of either. Ok is false if its
-// family has no reverse index rows and is none.
+// Pair returns the two keys of an action: the source row in the actor's slot, and its reverse index
+// row in the slot of the target account, post or channel. k is either key. ok is false if its
+// family is not part of such a pair.
 func Pair(k store.Key) (source, reverse store.Key, ok bool) {
 	switch kind := &kinds[k.Family]; {
 	case kind.IsReverse():
@@ -171,7 +171,7 @@ func Pair(k store.Key) (source, reverse store.Key, ok bool) {
 	return store.Key{}, store.Key{}, false
 }
 
-// keyOf returns a key by its Sort, whose first part says in whose slot the row lies.
+// keyOf builds a key from its Sort, whose first part determines the slot.
 func keyOf(f store.Family, sort string) store.Key {
 	owner, _, _ := strings.Cut(sort, separator)
 	switch of, _, _ := strings.Cut(kinds[f].Key, separator); of {

@@ -12,8 +12,8 @@ import (
 // This file handles the stored forms of older releases: posts without a current FieldNamed, and
 // notifications stored as mentions.
 
-// targetFormer is target for a text that an earlier build has read. The post keeps the
-// hashtags and mentions that it found. If it is not known which user a name meant, a mention
+// setLegacyEntities is setEntities for a text that an earlier build parsed. The post keeps the
+// hashtags and mentions found then. If it is not known which user a name referred to, the mention
 // has no user.
 func targetFormer(p *social.Post, found []text.Entity, edited bool) {
 	for _, tag := range text.FormerTags(p.Text) {
@@ -26,7 +26,7 @@ func targetFormer(p *social.Post, found []text.Entity, edited bool) {
 		return
 	}
 	names := text.FormerNames(p.Text)
-	if edited || len(names) != len(p.Mentions) { // some names were nobody's
+	if edited || len(names) != len(p.Mentions) { // some names matched no account
 		p.Entities = found
 		return
 	}

@@ -18,8 +18,7 @@ type listRecord struct {
 	Title   string
 }
 
-// UserList is the key of a list of accounts that a user keeps. Its id has the user's
-// slot.
+// UserList is the key of a user's list of accounts. Its id has the user's slot.
 func UserList(owner, list string) store.Key { return pair(FamilyList, owner, list) }
 
 // ListMember is the key of a user's membership in a list of owner.
@@ -39,8 +38,8 @@ func SplitListMember(k store.Key) (owner, list, member string) {
 	return owner, list, member
 }
 
-// InList is the key of ListMember's reverse index row on the member's side. It is shown to nobody:
-// it names the rows to remove with an account.
+// InList is the key of ListMember's reverse index row on the member's side. It is never shown, and
+// is used to find the rows to remove with an account.
 func InList(member, owner, list string) store.Key {
 	return pair(FamilyListed, member, owner+separator+list)
 }

@@ -8,8 +8,8 @@ import (
 	"grapevine/store"
 )
 
-// LogIn is the key of a log-in, by the id that all its tokens have. The row is for the list
-// that the account's owner sees; no token needs it.
+// LogIn is the key of a login, by the id that all its tokens share. The row is only for the list
+// that the account's owner sees; tokens do not depend on it.
 func LogIn(user, token string) store.Key { return pair(FamilyLogIn, user, token) }
 
 // CodeAttempts is the prefix of the keys of a user's attempts at a second-factor code for one
@@ -24,8 +24,8 @@ type logInRecord struct {
 	Generation string
 }
 
-// LogInRecord is what is stored of a log-in. Renewed and Expires are the times at which its
-// latest token was issued and ends.
+// LogInRecord is the stored form of a login. Renewed and Expires are the times at which its latest
+// token was issued and expires.
 type LogInRecord struct {
 	Device     string
 	Generation string // of its tokens
@@ -33,12 +33,12 @@ type LogInRecord struct {
 	Expires    time.Time
 }
 
-// EncodeLogIn returns the birth value of a log-in's row, which needs FieldExpires, too.
+// EncodeLogIn returns the birth value of a login's row, which also needs FieldExpires.
 func EncodeLogIn(device, generation string) []byte {
 	return encode(logInRecord{Version: logInVersion, Device: device, Generation: generation})
 }
 
-// DecodeLogIn reads the row of a log-in.
+// DecodeLogIn reads the row of a login.
 func DecodeLogIn(row crdt.Row) (LogInRecord, error) {
 	value, err := birthValue(row)
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 	"grapevine/store"
 )
 
-// Medium is what the row of a file says if the file is a picture, a video or a sound. The
-// preview of a picture or video, if it has one of its own, follows in the same file.
+// Medium is the metadata in the row of an image, video or audio file. If an image or video has a
+// separate preview, it follows the original in the same file.
 type Medium struct {
 	social.Media
 	Owner       string // the account that uploaded it
 	PreviewType string
 	PreviewSize int64
-	UsedBy      string // the post that has it, or the account if it is a picture of the profile
+	UsedBy      string // the post that it is attached to, or the account if it is a profile image
 }
 
 // mediumVersion is the version of both records below.
@@ -49,13 +49,13 @@ type postMediaRecord struct {
 	Description   string
 }
 
-// PostMedia is the key of the fact that a post has a file as media. The file ends with it.
+// PostMedia is the key that attaches a file to a post. The file is deleted with this row.
 func PostMedia(post, file string) store.Key { return pair(FamilyPostMedia, post, file) }
 
-// ProfilePicture is the key of the fact that a profile shows a file. The file ends with it.
+// ProfilePicture is the key that attaches a file to a profile. The file is deleted with this row.
 func ProfilePicture(user, file string) store.Key { return pair(FamilyProfilePicture, user, file) }
 
-// EncodeMedium returns the fields that make a file media.
+// EncodeMedium returns the fields that mark a file as media.
 func EncodeMedium(m Medium) []store.FieldValue {
 	fields := []store.FieldValue{
 		{ID: FieldMedium, Value: encode(mediumRecord{
@@ -70,7 +70,7 @@ func EncodeMedium(m Medium) []store.FieldValue {
 	return fields
 }
 
-// formatSeconds and parseSeconds convert a duration, which is kept as a number of milliseconds.
+// formatSeconds and parseSeconds convert a duration, which is stored as a number of milliseconds.
 func formatSeconds(seconds float64) string { return strconv.FormatFloat(seconds*1000, 'f', 0, 64) }
 
 func parseSeconds(text string) float64 {
@@ -114,9 +114,9 @@ func shownMedia(m social.Media, hasPreview bool) social.Media {
 	return m
 }
 
-// MediaFields returns the fields of a post that has these media. The duration of its video or sound has a
-// field of its own, since older builds refuse longer records. It names the file, because they leave it
-// as it is when they exchange media.
+// MediaFields returns the fields of a post with these media. The duration of its video or audio is
+// in a separate field, since older builds reject longer records. That field names the file, because
+// those builds leave it unchanged when they replace the media.
 func MediaFields(all []social.Media) []store.FieldValue {
 	records := make([]postMediaRecord, len(all))
 	for i, m := range all {
@@ -150,8 +150,8 @@ func decodeMedia(value []byte, duration string) ([]social.Media, error) {
 	return all, nil
 }
 
-// UseMedia returns the mutations that give a post, or the profile of an account, a file for
-// good: use is its key, PostMedia or ProfilePicture.
+// UseMedia returns the mutations that permanently attach a file to a post or a profile. use is a
+// PostMedia or ProfilePicture key.
 func UseMedia(use store.Key) []store.Mutation {
 	by, file, _ := Split(use)
 	keep := KeepFile(file)
@@ -165,8 +165,8 @@ func EndMedia(use store.Key) []store.Mutation {
 	return []store.Mutation{{Key: use, Op: store.Remove}, {Key: File(file), Op: store.Remove}}
 }
 
-// EndPicture returns the mutations that delete the picture with a URL that a profile no longer
-// shows, none if it was not uploaded.
+// EndPicture returns the mutations that delete a replaced profile image, given its URL. It returns
+// none if the image was not uploaded.
 func EndPicture(user, url string) []store.Mutation {
 	if file := social.MediaOf(url); file != "" {
 		return EndMedia(ProfilePicture(user, file))

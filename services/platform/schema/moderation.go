@@ -12,17 +12,17 @@ import (
 	"grapevine/store"
 )
 
-// Reports and actions lie in the slot of the account that they are about. So an action, its entry
-// in the log, the notice to the owner and the end of the report are one write, which any side of a
-// split with a copy of the account can make.
+// Reports and actions are stored in the slot of the account that they are about. So an action, its
+// audit log entry, the notice to the account's owner and the resolution of the report are one
+// write, which any side of a split with a copy of the account can make.
 
 // Report is the key of a report in a state.
 func Report(state, id string) store.Key {
 	return store.Key{Slot: slot(id), Family: FamilyReport, Sort: state + separator + id}
 }
 
-// OpenReportsBeside selects the open reports in the slot of an account, post or file. They include all
-// on its account. After, when not empty, is the id of the last one already seen.
+// OpenReportsInSlot selects the open reports in the slot of an account, post or file. They include
+// all reports on its account. after, if not empty, is the id of the last one already seen.
 func OpenReportsBeside(id, after string, limit int) store.Range {
 	r := Of(FamilyReport, social.ReportOpen, after, false, limit)
 	r.Slot = slot(id)
@@ -37,8 +37,8 @@ func Evidence(report crdt.Row) (copies map[string]string, err error) {
 	return copies, err
 }
 
-// Filing returns the mutations that open a report: its row, and the one by which it is found under
-// its account. They fail with store.ErrExists if there has been one with the id.
+// FileReport returns the mutations that open a report: its row, and its index row under the
+// account. They fail with store.ErrExists if a report with this id has ever existed.
 func Filing(r social.Report, fields ...store.FieldValue) []store.Mutation {
 	return []store.Mutation{
 		{Key: Report(social.ReportOpen, r.ID), Op: store.Put, Value: Document(r), Fields: fields},
@@ -46,20 +46,20 @@ func Filing(r social.Report, fields ...store.FieldValue) []store.Mutation {
 	}
 }
 
-// matter is the same for reports that say the same.
+// duplicateKey returns a key prefix that duplicate reports share.
 func matter(r social.Report) string {
 	return cmp.Or(r.Post, r.Job, r.Against, r.Kind) + separator + cmp.Or(r.Reporter, r.User) + separator
 }
 
-// Alike selects, of the rows under an account, that of the latest report which says the same as r.
+// LatestDuplicate selects the account's index row for the latest duplicate of r.
 func Alike(r social.Report) store.Range {
 	rows := Of(FamilyReported, r.User, "", true, 1)
 	rows.Prefix += matter(r)
 	return rows
 }
 
-// ReportsOn selects, of the rows under an account, those of the reports on a post or, for reports
-// without one, of a kind.
+// ReportsOn selects an account's index rows for the reports on a post or, for reports without a
+// post, for those of a kind.
 func ReportsOn(user, subject string, limit int) store.Range {
 	rows := Of(FamilyReported, user, "", true, limit)
 	rows.Prefix += subject + separator
@@ -72,13 +72,13 @@ func Last(k store.Key) string { return k.Sort[strings.LastIndex(k.Sort, separato
 // Action is the key of an entry of the audit log.
 func Action(id string) store.Key { return single(FamilyAction, id) }
 
-// Logging returns the mutation that makes an entry in the audit log.
+// PutAction returns the mutation that adds an entry to the audit log.
 func Logging(a social.Action) store.Mutation {
 	return store.Mutation{Key: Action(a.ID), Op: store.Put, Value: Document(a)}
 }
 
-// Noticing returns the mutation that tells the owner of an account of an action, and not who did it.
-// The excerpt identifies a post that the action removed; it may be empty.
+// PutActionNotice returns the mutation that notifies an account's owner of an action, without
+// naming the moderator. excerpt identifies a post that the action removed; it may be empty.
 func Noticing(a social.Action, excerpt string) store.Mutation {
 	m := store.Mutation{
 		Key: Notice(a.User, a.ID), Op: store.Put, Value: EncodeNotice(social.Notice{Kind: social.NoticeModerated, At: a.CreatedAt}),
@@ -90,14 +90,15 @@ func Noticing(a social.Action, excerpt string) store.Mutation {
 	return m
 }
 
-// Setting is the key of one of social.Settings. All settings and filters lie in one slot.
+// Setting is the key of one of social.Settings. All settings and filters are in one slot.
 func Setting(name string) store.Key { return pair(FamilySetting, social.Operators, name) }
 
-// community stands in keys for the owner of the community's description. It lies in the slot of
-// social.Operators, with the settings and the community's picture.
+// community is the placeholder owner in the keys of the community's description. It is in the slot
+// of social.Operators, with the settings and the community's image.
 var community = social.DerivedID(0, time.UnixMilli(0), "community")
 
-// CommunityPart is the key of one member of social.Community. Its value is a Document with that member alone.
+// CommunityPart is the key of one field of social.Community. Its value is a Document with only that
+// field.
 func CommunityPart(name string) store.Key { return pair(FamilySetting, community, name) }
 
 // CommunityParts selects all rows of CommunityPart.
@@ -114,24 +115,24 @@ func InviteUse(code string, n int) store.Key {
 	return pair(FamilyInviteUse, code, fmt.Sprintf("%04d", n))
 }
 
-// AddressID returns what stands for an e-mail address in keys.
+// AddressID returns the id that represents an email address in keys.
 func AddressID(address string) string {
 	address = strings.ToLower(address)
 	return social.DerivedID(social.NameSlot(address), time.UnixMilli(0), "address", address)
 }
 
-// Address is the key of the fact that a user has confirmed an e-mail address. Its reverse index row leads
-// from the address to the user.
+// Address is the key that records that a user has confirmed an email address. Its reverse index row
+// maps the address to the user.
 func Address(user, address string) store.Key { return pair(FamilyAddress, user, AddressID(address)) }
 
-// RecoveryCode is the key of a code, by its hash, that a user has not used yet.
+// RecoveryCode is the key of a user's unused recovery code, by its hash.
 func RecoveryCode(user, code string) store.Key {
 	return pair(FamilyRecoveryCode, user, fmt.Sprintf("%x", ClaimKey(user, code)))
 }
 
 // Documents returns a page of the documents of an indexed family whose keys end in an id, newest
-// first, and how many partitions answered. Their keys begin with that of first, which has no id.
-// Hidden, which may be nil, selects documents to leave out.
+// first, and how many partitions answered. first is their key prefix, without the id. hidden, which
+// may be nil, selects documents to leave out.
 func Documents[T any](ctx context.Context, rows store.Rows, first store.Key, cut social.PageRequest, hidden func(T) bool) (social.Page[T], store.Coverage, error) {
 	var least store.Coverage
 	var entries []store.Entry

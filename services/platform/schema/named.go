@@ -11,10 +11,10 @@ import (
 	"grapevine/store"
 )
 
-// Named returns the field of a post row that says which users a text calls by which names,
-// and that services/platform/text found its hashtags. Found are the entities of the text. A text in
-// which nobody could find a mention or a hashtag needs no field. The hosts of mentions that are
-// written as addresses are kept too, each after an @, so that every node finds the same mentions.
+// Named returns the field of a post row that maps the names in its text to users, and records that
+// services/platform/text found its hashtags. found holds the text's entities. A text that cannot
+// contain a mention or hashtag needs no field. The hosts of mentions written as addresses are
+// stored too, each prefixed with @, so that every node finds the same mentions.
 func Named(s string, found []text.Entity) []store.FieldValue {
 	if !text.HasSigns(s) {
 		return nil
@@ -31,14 +31,14 @@ func Named(s string, found []text.Entity) []store.FieldValue {
 	return []store.FieldValue{{ID: FieldNamed, Value: encode(users)}}
 }
 
-// MayHaveTags is false for most rows of posts without hashtags, and is quicker than decoding.
+// MayHaveTags returns false for most rows of posts without hashtags, and is faster than decoding.
 func MayHaveTags(row crdt.Row) bool {
 	_, edited := row.Field(FieldEdit)
 	return edited || slices.ContainsFunc(row.Births, func(b crdt.Birth) bool { return text.MayHaveSigns(b.Value) })
 }
 
-// target sets the hashtags and entities of a post, whose text and mentions are set. A
-// mention has the name that the text calls.
+// setEntities sets the hashtags and entities of a post whose text and mentions are already set.
+// Each mention has the name used in the text.
 func target(p *social.Post, row crdt.Row) error {
 	edit, edited := row.Field(FieldEdit)
 	named, ok := row.Field(FieldNamed)

@@ -21,7 +21,7 @@ func written(p social.Post, fields ...store.FieldValue) crdt.Row {
 	return with(born(schema.EncodePost(p)), 1, fields...)
 }
 
-// with returns a row after the write with a number has set fields.
+// with returns a row after the write with sequence number seq has set fields.
 func with(row crdt.Row, seq uint64, fields ...store.FieldValue) crdt.Row {
 	birth, _ := row.Last()
 	for _, v := range fields {
@@ -64,7 +64,7 @@ func TestAPostOfAnEarlierBuildKeepsItsMentionsAndHashtags(t *testing.T) {
 	}{
 		{"@ann, @bob: #il·lusió", []string{"1", "2"}, "[il] ann>1 bob>2 il·lusió>"},
 		{"https://a.example/@ann/(x)#Plot", []string{"1"}, "[plot] https://a.example/@ann/(x)#Plot>"},
-		{"@nobody, @bob #Straße", []string{"2"}, "[strasse] nobody> bob> strasse>"}, // whoever is called so now
+		{"@nobody, @bob #Straße", []string{"2"}, "[strasse] nobody> bob> strasse>"}, // whoever has that name now
 		{"@nobody", nil, "[]"},
 	} {
 		if got := leads(t, written(social.Post{Text: c.text, Mentions: c.mentions})); got != c.want {

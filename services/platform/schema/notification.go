@@ -16,17 +16,16 @@ import (
 	"grapevine/store"
 )
 
-// Notification is the key of a notification to a user. Its id contains the time of the
-// act.
+// Notification is the key of a notification to a user. Its id contains the time of the action.
 func Notification(user, id string) store.Key { return pair(FamilyNotification, user, id) }
 
-// NotificationRead is the key of the set of notifications that a user has read, of which
-// upTo is the latest. Sets that devices write concurrently add up: none takes back what
-// another has marked.
+// NotificationRead is the key of the set of notifications that a user has read, of which upTo is
+// the latest. Sets that devices write concurrently are merged, so none undoes what another has
+// marked.
 func NotificationRead(user, upTo string) store.Key { return pair(FamilyNotificationRead, user, upTo) }
 
-// NotifyPreference is the key of a user's choice of whose acts of a kind to be notified
-// of. Each kind has its own row: of two changes to one kind the later wins, and changes
+// NotifyPreference is the key of a user's setting for whose actions of one kind trigger
+// notifications. Each kind has its own row: of two changes to one kind the later wins, and changes
 // to different kinds both take effect.
 func NotifyPreference(user string, kind social.NotificationKind) store.Key {
 	return pair(FamilyNotifyPreference, user, legacyPreferenceName(kind))
@@ -43,10 +42,11 @@ func Edited(user, post string) store.Key { return pair(FamilyEdited, user, post)
 // PollEnded is the key of the end of a poll that a user made or voted in.
 func PollEnded(user, post string) store.Key { return pair(FamilyPollEnded, user, post) }
 
-// HomeMarker is the key of how far a user has read the home timeline. Its value is the id of a post.
+// HomeMarker is the key of a user's read marker in the home timeline. Its value is the id of a
+// post.
 func HomeMarker(user string) store.Key { return pair(FamilyHomeMarker, user, social.HomeMarker) }
 
-// Marking returns the mutation that writes a row of HomeMarker or NotificationRead.
+// PutMarker returns the mutation that writes a HomeMarker or NotificationRead row.
 func Marking(k store.Key, value []byte, version int) store.Mutation {
 	return store.Mutation{Key: k, Op: store.Put, Value: value, Fields: []store.FieldValue{Text(FieldVersion, strconv.Itoa(version))}}
 }
@@ -64,14 +64,14 @@ const (
 	readVersion  = 1
 )
 
-// Quiet is the value of a follow or a like that came from elsewhere: nobody is told of it.
+// Quiet is the value of an imported follow or like, which notifies nobody.
 var Quiet = []byte{1}
 
-// Cause is what a reverse index row says about its source row. By is the acting user, if the key
-// does not name them. Answers is the author of the post that is replied to, if the source
-// is a reply.
+// Cause is the value of a reverse index row, which describes its source row. By is the acting user,
+// if the key does not name them. Answers is the author of the parent post, if the source is a
+// reply.
 type Cause struct {
-	At      hlc.Timestamp // of the source row; 0 if nobody is to be told
+	At      hlc.Timestamp // of the source row; 0 if nobody is to be notified
 	By      string
 	Answers string
 }
@@ -107,7 +107,7 @@ func DecodeCause(row crdt.Row) (Cause, error) {
 	return Cause{At: hlc.Timestamp(rec.At), By: rec.By, Answers: rec.Answers}, nil
 }
 
-// Told is the content of a notification: what Actor did, and with which post.
+// StoredNotification is the content of a notification row: what Actor did, and with which post.
 type Told struct {
 	Kind    social.NotificationKind // empty for a kind that a later release added
 	Actor   string
@@ -165,8 +165,8 @@ func NotificationOf(k store.Key, cause Cause) Told {
 	return Told{}
 }
 
-// ID returns the id of a user's notification of an act at a time. It is deterministic, so
-// that a notification derived twice is stored once.
+// ID returns the id of a user's notification of an action at the given time. It is deterministic,
+// so that a notification derived twice is stored once.
 func (t Told) ID(user string, at hlc.Timestamp) string {
 	n, _ := social.SlotOf(user)
 	return social.DerivedID(n, at.Time(), string(t.Kind), t.Post, t.Actor)
@@ -224,9 +224,8 @@ func DecodeTold(row crdt.Row) (Told, error) {
 	return Told{Kind: kind, Actor: rec.Actor, Post: rec.Post, Answers: rec.Answers}, nil
 }
 
-// ReadMark is the set of notifications that were read. A single time would not do: a
-// notification that arrives late from another side of a split is unread, although it is
-// older.
+// ReadMark is the set of notifications that were read. A single timestamp is not enough: a
+// notification that arrives late from the other side of a split is unread, although it is older.
 type ReadMark struct{ hashes map[uint32]bool }
 
 const hashBytes = 4

@@ -36,7 +36,7 @@ func FuzzDecodeCause(f *testing.F) {
 		}
 		again, err := schema.DecodeCause(born(schema.EncodeCause(cause)))
 		same(t, cause, again, err)
-		_ = schema.Told{Kind: social.NotifyLike}.ID(social.NewID(1, at), cause.At) // whatever its time
+		_ = schema.Told{Kind: social.NotifyLike}.ID(social.NewID(1, at), cause.At) // must work for any time
 	})
 }
 

@@ -16,14 +16,14 @@ func appIn(state, id string) store.Key {
 	return store.Key{Slot: slot(id), Family: FamilyApp, Sort: state + separator + id}
 }
 
-// AppRevoked is the key that marks a token as revoked that an app had for itself.
+// AppRevoked is the key that marks an app's own token as revoked.
 func AppRevoked(app, token string) store.Key { return pair(FamilyAppRevoked, app, token) }
 
 // Grant is the key of the access that a user gave to an app, by the id of its token. The token is
 // valid only while the row exists. Its value is the Document of a GrantRecord.
 func Grant(user, token string) store.Key { return pair(FamilyGrant, user, token) }
 
-// GrantRecord is what is stored of a grant.
+// GrantRecord is the stored form of a grant.
 type GrantRecord struct {
 	App        social.AuthorizedApp `json:"app"`
 	Generation string               `json:"generation,omitempty"` // of its token

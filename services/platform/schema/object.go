@@ -52,7 +52,7 @@ type accessKeyRecord struct {
 	Created     int64
 }
 
-// AccessKey is the key of what lets programs act for a user.
+// AccessKey is the key of a credential that lets programs act for a user.
 func AccessKey(user, key string) store.Key { return pair(FamilyAccessKey, user, key) }
 
 // BucketName is the key of the claim to the name of a bucket.
@@ -82,12 +82,12 @@ func Objects(owner, bucket, prefix, after string, limit int) store.Range {
 // ObjectKey returns the part of an object's row key that clients know.
 func ObjectKey(owner, bucket string, k store.Key) string { return k.Sort[len(owner)+len(bucket)+2:] }
 
-// Upload is the key of an object that arrives in parts.
+// Upload is the key of a multipart upload.
 func Upload(owner, bucket, upload string) store.Key {
 	return pair(FamilyUpload, owner, bucket+separator+upload)
 }
 
-// UploadIn returns the id of the upload of a key.
+// UploadIn returns the upload id in a key.
 func UploadIn(k store.Key) string {
 	return k.Sort[strings.LastIndex(k.Sort, separator)+len(separator):]
 }
@@ -97,7 +97,8 @@ func UploadPart(owner, bucket, upload string, number int) store.Key {
 	return pair(FamilyUploadPart, owner, bucket+separator+upload+separator+fmt.Sprintf("%05d", number))
 }
 
-// EncodeObject returns the birth value of an object's row. Its key is in that of the row.
+// EncodeObject returns the birth value of an object's row. The object's key is part of the row's
+// key.
 func EncodeObject(o social.Object) []byte {
 	o.Key = ""
 	return encodeObject(o)
@@ -136,7 +137,7 @@ func DecodeObject(key string, row crdt.Row) (social.Object, error) {
 		o.PartSums = strings.Fields(string(f.Value))
 	}
 	if f, ok := row.Field(FieldObjectTags); ok {
-		o.Tags = nil // decoding would add to them
+		o.Tags = nil // decoding would merge into the existing map
 		if err := decoding.Unmarshal(f.Value, &o.Tags); err != nil {
 			return o, fmt.Errorf("tags of object %.100q: %w: %w", key, ErrMalformed, err)
 		}
@@ -207,7 +208,7 @@ func FileIn(f store.Family, birth crdt.Birth) (string, error) {
 	return o.File, err
 }
 
-// EncodeAccessKey returns the birth value of the row of an access key. The secret is in none.
+// EncodeAccessKey returns the birth value of an access key's row. The secret is never stored.
 func EncodeAccessKey(k social.AccessKey) []byte {
 	return encode(accessKeyRecord{Version: accessKeyVersion, Description: k.Description, Created: k.CreatedAt.UnixMilli()})
 }

@@ -12,25 +12,25 @@ import (
 	"grapevine/store"
 )
 
-// A key is remembered for at least keyLife. On average, every sweepOdds-th write with a
-// key scans up to sweepRows remembered ones, from a random place, and removes the
-// expired: more than are added.
+// A key is remembered for at least keyLife. On average, one in sweepOdds writes with a key scans up
+// to sweepRows stored keys from a random position, and removes the expired ones. This can remove
+// keys faster than they are added.
 const (
 	keyLife   = 48 * time.Hour
 	sweepOdds = 16
 	sweepRows = 64
 )
 
-// Once makes a user's action happen once for an Idempotency-Key. The key's row lies in
-// the user's slot and is written atomically with what the action creates there. If two
-// nodes that could not reach each other accepted the same key, both actions stay: nobody
-// can know which one the client was told of.
+// Once makes a user's action happen only once per Idempotency-Key. The key's row is in the user's
+// slot, and is written atomically with whatever the action creates there. If two nodes that could
+// not reach each other accepted the same key, both results are kept, since there is no way to know
+// which one the client received.
 type Once struct {
 	Rows  store.Rows
 	Now   func() time.Time
 	User  string // the acting user
 	Scope string // what the key is used for: equal keys of different scopes are independent
-	Key   string // from the client; if empty, every request acts
+	Key   string // from the client; if empty, every request performs the action
 }
 
 // Remember adds the key's row to the write that creates the object with the given id, which
@@ -38,11 +38,11 @@ type Once struct {
 // store.ErrExists.
 type Remember func(ctx context.Context, w *store.Write, id string) error
 
-// Perform calls act and returns the object that it creates. Act must pass its write to
-// Remember before it executes it. If the key was used before, Perform does not call act but
-// returns the object created then, which find reads by its id, with the context passed to
-// it. The error is social.Invalid if the key is too long, and social.Conflict if find returns
-// social.NotFound because the object has been deleted since.
+// Perform calls act and returns the object that it creates. act must pass its write to Remember
+// before executing it. If the key was used before, Perform does not call act, and instead returns
+// the object created then, which find reads by its id using the context passed to it. The error is
+// social.Invalid if the key is too long, and social.Conflict if find returns social.NotFound
+// because the object has since been deleted.
 func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, id string) (T, error), act func(Remember) (T, error)) (T, error) {
 	if o.Key == "" {
 		return act(func(context.Context, *store.Write, string) error { return nil })
@@ -69,9 +69,9 @@ func Perform[T any](ctx context.Context, o Once, find func(ctx context.Context, 
 	return made, err
 }
 
-// overtaken returns the object that a concurrent request with the same key created. It may
-// not have reached all owners yet. Therefore the key is renewed first, which adds it to the
-// writes that this request's reads must see.
+// concurrentResult returns the object that a concurrent request with the same key created. It may
+// not have reached all owners yet, so the key is renewed first, which adds it to the writes that
+// this request's reads must see.
 func overtaken[T any](ctx context.Context, o Once, find func(ctx context.Context, id string) (T, error)) (T, error) {
 	var none T
 	if err := o.renew(ctx); err != nil {
@@ -87,8 +87,8 @@ func overtaken[T any](ctx context.Context, o Once, find func(ctx context.Context
 	return kept(find(read, id))
 }
 
-// kept returns what was found for a key. It turns NotFound into a Conflict that says the
-// result is gone.
+// conflictIfDeleted returns the result found for a key. It turns NotFound into a Conflict that says
+// the object was deleted.
 func kept[T any](found T, err error) (T, error) {
 	if social.KindOf(err) == social.NotFound {
 		err = &social.Error{
@@ -115,9 +115,9 @@ func (o Once) Row() store.Key {
 	return Idempotency(o.User, o.Key)
 }
 
-// find returns the id of what the key was used for, if anything, and the context in which
-// to read it. It asks a majority, because clients repeat requests mostly when a node has
-// failed. If no majority can be reached, an ordinary read decides.
+// find returns the id of the object created with the key, if any, and the context in which to read
+// it. It reads from a majority, because clients retry mostly after a node has failed. If no
+// majority is reachable, it falls back to an ordinary read.
 func (o Once) find(ctx context.Context) (id string, read context.Context, known bool, err error) {
 	read = Majority(ctx)
 	row, err := o.Rows.Get(read, o.Row())
@@ -146,7 +146,7 @@ func (o Once) remember(ctx context.Context, w *store.Write, id string) error {
 	// The key is a hash, so its neighbours are a random sample.
 	near, err := o.Rows.Scan(ctx, Of(FamilyIdempotency, o.User, Other(row), false, sweepRows))
 	if errors.Is(err, store.ErrUnavailable) {
-		return nil // another act will look
+		return nil // a later request will sweep
 	}
 	if err != nil {
 		return fmt.Errorf("read idempotency keys: %w", err)
@@ -168,10 +168,9 @@ func usedAt(key crdt.Birth) time.Time {
 	return key.Time.Time()
 }
 
-// renew turns a repeated request into a write like the first one: it waits for as many
-// copies as the client asks for, and the client's session then sees, on any node, what
-// the first request created. It leaves the births of the row as they are, since the
-// latest one names that.
+// renew turns a retried request into a write like the first one: it waits for as many copies as the
+// client requested, and the client's session then sees, on any node, what the first request
+// created. It leaves the row's births unchanged, since the latest one holds that object's id.
 func (o Once) renew(ctx context.Context) error {
 	_, err := o.Rows.Write(ctx, store.Write{Serial: true, Mutations: []store.Mutation{{
 		Key: o.Row(), Op: store.Update, If: store.IfExists,

@@ -12,7 +12,7 @@ import (
 	"grapevine/store"
 )
 
-// maxScanned bounds the rows that one page reads in search of items to show.
+// maxScanned is the maximum number of rows that one page scans for visible items.
 const maxScanned = 2000
 
 // Verify returns a cut with its limit filled in, or an Invalid error. The cursor
@@ -34,7 +34,7 @@ func Verify(cut social.PageRequest) (social.PageRequest, error) {
 	return cut, nil
 }
 
-// List defines how the pages of a list are made.
+// List defines how a list is paginated.
 type List[T any] struct {
 	// Scan returns up to limit ids that follow after in the list's order, fewer only
 	// at the end.
@@ -46,8 +46,8 @@ type List[T any] struct {
 	Hidden func(T) bool
 }
 
-// Page fills one page. It scans past hidden items, up to a bound. Only behind a long run
-// of hidden items is a page, or the one that it names as next, empty.
+// Page fills one page. It scans past hidden items, up to a limit. A page, or the next page that it
+// points to, is empty only after a long run of hidden items.
 func (l List[T]) Page(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
 	page, _, err := l.page(ctx, cut)
 	return page, err
@@ -61,7 +61,7 @@ func (l List[T]) page(ctx context.Context, cut social.PageRequest) (page social.
 	if cut, err = Verify(cut); err != nil {
 		return page, e, err
 	}
-	// One more than is shown tells whether there is a next page.
+	// Reading one extra item shows whether there is a next page.
 	after, limit := cut.Cursor, cut.Limit+1
 	for scanned := 0; scanned < maxScanned; limit = social.MaxPage {
 		ids, err := l.Scan(ctx, after, limit)

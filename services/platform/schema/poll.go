@@ -23,7 +23,7 @@ func Deadline(k store.Key) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// Choices reads the row of a vote: places in the poll's options, from 0.
+// Choices reads the row of a vote: zero-based indexes into the poll's options.
 func Choices(vote crdt.Row) (choices []int) {
 	last, _ := vote.Last()
 	for _, c := range last.Value {
@@ -34,13 +34,13 @@ func Choices(vote crdt.Row) (choices []int) {
 	return choices
 }
 
-// Tally is the count of a poll.
+// Tally is the vote count of a poll.
 type Tally struct {
 	Votes  [social.MaxOptions]int
 	Voters int
 }
 
-// votesAtOnce bounds the rows of one scan.
+// votesAtOnce is the maximum number of rows per scan.
 const votesAtOnce = 1000
 
 // CountVotes counts the votes of up to social.MaxCount voters in the poll of a post, without those of
@@ -69,7 +69,7 @@ func CountVotes(post string, scan func(store.Range) ([]store.Entry, error)) (t T
 	return t, nil
 }
 
-// Fill returns a copy of a poll with this count, as it stands at a time.
+// Fill returns a copy of a poll with this tally, as of now.
 func (t Tally) Fill(poll social.Poll, now time.Time) *social.Poll {
 	poll.Options, poll.Voters, poll.Closed = slices.Clone(poll.Options), t.Voters, !now.Before(poll.EndsAt)
 	for n := range min(len(poll.Options), len(t.Votes)) {

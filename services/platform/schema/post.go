@@ -13,39 +13,39 @@ import (
 	"grapevine/store"
 )
 
-// Liked is the key of the fact that a user likes a post.
+// Liked is the key that records that a user likes a post.
 func Liked(user, post string) store.Key { return pair(FamilyLiked, user, post) }
 
-// Like is the key of Liked's reverse index row beside the post.
+// Like is the key of Liked's reverse index row, under the post.
 func Like(post, user string) store.Key { return pair(FamilyLike, post, user) }
 
 // Reposted is the key of a user's repost of a post. The row holds the repost's id.
 func Reposted(user, post string) store.Key { return pair(FamilyReposted, user, post) }
 
-// Repost is the key of Reposted's reverse index row beside the post.
+// Repost is the key of Reposted's reverse index row, under the post.
 func Repost(post, user string) store.Key { return pair(FamilyRepost, post, user) }
 
 // Bookmarked is the key of a user's bookmark of a post.
 func Bookmarked(user, post string) store.Key { return pair(FamilyBookmarked, user, post) }
 
-// Pinned is the key of a post that its author shows first. The post has FieldPinned.
+// Pinned is the key of a post that its author has pinned. The post has FieldPinned.
 func Pinned(user, post string) store.Key { return pair(FamilyPinned, user, post) }
 
 // Vote is the key of a user's vote in the poll of a post. Its value has a byte for each choice. Votes
 // on both sides of a split are births of one row, of which the last counts.
 func Vote(post, user string) store.Key { return pair(FamilyVote, post, user) }
 
-// Reply is the key, beside a post, of a reply to it.
+// Reply is the key of a reply, under the post that it replies to.
 func Reply(post, reply string) store.Key { return pair(FamilyReply, post, reply) }
 
-// Quote is the key, beside a post, of a post that quotes it.
+// Quote is the key of a quoting post, under the post that it quotes.
 func Quote(post, quote string) store.Key { return pair(FamilyQuote, post, quote) }
 
-// Uncounted is the key, beside a post's Reply row, that marks the reply as not public. It
-// is left out of the number of replies, which everybody sees.
+// Uncounted is the key that marks a post's Reply row as not public. The reply is excluded from the
+// reply count, which everybody sees.
 func Uncounted(post, reply string) store.Key { return pair(FamilyUncounted, post, reply) }
 
-// Tagged is the key of the fact that a post has a hashtag, which must be folded.
+// Tagged is the key that records that a post has a hashtag, which must be folded.
 func Tagged(tag, post string) store.Key {
 	return store.Key{Slot: tagSlot(tag), Family: FamilyTagged, Sort: tag + separator + post}
 }
@@ -55,7 +55,7 @@ func TaggedWith(tag, after string, reverse bool, limit int) store.Range {
 	return ofIn(tagSlot(tag), FamilyTagged, tag, after, reverse, limit)
 }
 
-// FollowedTag is the key of the fact that a user follows a hashtag, which must be folded.
+// FollowedTag is the key that records that a user follows a hashtag, which must be folded.
 func FollowedTag(user, tag string) store.Key { return pair(FamilyFollowedTag, user, tag) }
 
 // FollowedTags selects the hashtags that a user follows. Concurrent requests can exceed the limit a little.
@@ -65,7 +65,7 @@ func FollowedTags(user string) store.Range {
 
 func tagSlot(tag string) store.Slot { return store.Slot(uint16(xxh3.HashString("tag\x00" + tag))) }
 
-// Mentioned is the key of the fact that a post mentions a user.
+// Mentioned is the key that records that a post mentions a user.
 func Mentioned(user, post string) store.Key { return pair(FamilyMentioned, user, post) }
 
 // Edit is the key of a later text of a post. The edit's id contains its time.
@@ -115,7 +115,7 @@ func NewAuthorPost(p social.Post, answered string) store.Mutation {
 	return m
 }
 
-// Links are what else is derived from a post: where it is listed besides home timelines.
+// Links describes where a post is listed, other than in home timelines.
 type Links struct {
 	Tags        []string
 	Mentions    []string
@@ -162,9 +162,9 @@ func DecodeEdit(row crdt.Row) (Revision, error) {
 	return r, err
 }
 
-// RepostRemoval returns the mutations that delete a user's reposts of a post. Row is the one
-// under Reposted and names them. A repost that it does not name yet keeps its entry there, since
-// nothing else leads to it.
+// RepostRemoval returns the mutations that delete a user's reposts of a post. row is the Reposted
+// row, which names them. A repost that is not in row yet keeps its Reposted entry, since that is
+// the only way to find it.
 func RepostRemoval(user, post string, row crdt.Row) []store.Mutation {
 	removal := store.Mutation{Key: Reposted(user, post), Op: store.Remove, Ends: []causal.Dot{}}
 	var ms []store.Mutation
@@ -204,7 +204,7 @@ type editRecord struct {
 	Text    string
 }
 
-// visibilities are the numbers of social's visibilities on disk.
+// visibilities maps the numbers on disk to visibilities.
 var visibilities = [...]social.Visibility{1: social.Public, 2: social.Followers, 3: social.Direct}
 
 // visibilityNumber returns the number of a visibility in a record. An unlisted post is stored as a
@@ -296,7 +296,7 @@ func DecodePost(id string, row crdt.Row) (social.Post, error) {
 	return p, err
 }
 
-// Extras returns the fields of the row of a new post for what it has besides its text.
+// Extras returns the fields of a new post's row for everything other than its text.
 func Extras(p social.Post) (fields []store.FieldValue) {
 	if len(p.Media) > 0 {
 		fields = append(fields, MediaFields(p.Media)...)
@@ -344,7 +344,7 @@ func decodeEdit(value []byte) (social.PostVersion, error) {
 		return social.PostVersion{}, err
 	}
 	at := time.UnixMilli(edit.At).UTC()
-	if at.Year() < 0 || at.Year() > 9999 { // beyond what RFC 3339 can say
+	if at.Year() < 0 || at.Year() > 9999 { // not representable in RFC 3339
 		return social.PostVersion{}, ErrMalformed
 	}
 	return social.PostVersion{Text: edit.Text, At: at}, nil
@@ -374,7 +374,7 @@ func decodeTime(value []byte) (time.Time, error) {
 		return time.Time{}, ErrMalformed
 	}
 	at := time.UnixMilli(int64(binary.BigEndian.Uint64(value))).UTC()
-	if at.Year() < 0 || at.Year() > 9999 { // beyond what RFC 3339 can say
+	if at.Year() < 0 || at.Year() > 9999 { // not representable in RFC 3339
 		return time.Time{}, ErrMalformed
 	}
 	return at, nil
@@ -387,7 +387,7 @@ func EncodeEdit(at time.Time, to string) []byte {
 	return encode(editRecord{Version: editVersion, At: at.UnixMilli(), Text: to})
 }
 
-// Audience says who may see a post.
+// Audience describes who may see a post.
 type Audience struct {
 	Visibility social.Visibility
 	Mentions   []string // the recipients: see social.Post.Recipients

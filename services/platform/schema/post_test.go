@@ -95,8 +95,8 @@ func FuzzDecodeEdit(f *testing.F) {
 	})
 }
 
-// TestAnEditOfABuildThatSaysNotWhomItMentionsMentionsWhomTheFirstTextDid merges an edit
-// by an earlier build, which writes the text alone, with one that also writes mentions.
+// TestEditByEarlierBuildKeepsOriginalMentions merges an edit by an earlier build, which writes only
+// the text, with one that also writes mentions.
 func TestAnEditOfABuildThatSaysNotWhomItMentionsMentionsWhomTheFirstTextDid(t *testing.T) {
 	first, second := causal.Dot{Replica: 1, Seq: 2}, causal.Dot{Replica: 2, Seq: 1}
 	row := born(schema.EncodePost(social.Post{Author: social.NewID(1, at), Text: "@a", Visibility: social.Public, Mentions: []string{"a"}}))

@@ -6,8 +6,8 @@ import (
 	"grapevine/store"
 )
 
-// Public reports whether store.IndexRange.Public selects a row: it is a public post, and no repost.
-// An undecided post becomes public later, but no public post stops being one.
+// Public reports whether store.IndexRange.Public selects a row: a public post that is not a repost.
+// An undecided post may become public later, but a public post stays public.
 func Public(f store.Family, row crdt.Row) bool {
 	if f != FamilyPost {
 		return false

@@ -20,17 +20,17 @@ type PushRecord struct {
 	Token []byte `json:"token"`
 }
 
-// PushOrder is the payload of a job that sends a notification to a subscription.
+// PushPayload is the payload of a job that sends a notification to a subscription.
 type PushOrder struct {
 	Token        string `json:"token_id"`
 	Notification string `json:"notification"`
 }
 
-// pushAttempts makes a message be tried for about an hour.
+// pushAttempts is enough attempts to retry a message for about an hour.
 const pushAttempts = 9
 
-// NewPushJob returns the mutations that add the job for an order; the first is that of the job itself.
-// Every node derives the same job. Its queue must exist.
+// NewPushJob returns the mutations that add a push job; the first one creates the job itself. Every
+// node derives the same job. Its queue must exist.
 func NewPushJob(user string, order PushOrder) []store.Mutation {
 	at := social.TimeOf(order.Notification)
 	j := JobRecord{

@@ -12,12 +12,13 @@ import (
 	"grapevine/store"
 )
 
-// Majority returns a context in which reads ask a majority of owners and still see what
-// ctx's session wrote. It is for reads only: the client would not be told of a write.
+// Majority returns a context in which reads query a majority of owners and still see the writes of
+// ctx's session. It is only for reads: a write would not be added to the client's session.
 func Majority(ctx context.Context) context.Context { return asking(ctx, store.Quorum) }
 
-// Everyone is Majority for what another node has told of, and may have before a majority
-// does: consequences are derived as soon as one owner has the write.
+// Everyone is like Majority, but queries all owners. It is for data that another node has reported
+// and may have before a majority does, since consequences are derived as soon as one owner has a
+// write.
 func Everyone(ctx context.Context) context.Context { return asking(ctx, store.Everyone) }
 
 func asking(ctx context.Context, owners store.Consistency) context.Context {
@@ -30,9 +31,9 @@ func asking(ctx context.Context, owners store.Consistency) context.Context {
 	return store.WithRequest(ctx, confirm)
 }
 
-// Confirm calls read, and repeats it with a majority if it returns NotFound: a write that
-// was acknowledged a moment ago, through another node, may not have reached the owner
-// that was asked first. If no majority can be reached, the first answer stands.
+// Confirm calls read, and retries with a majority if it returns NotFound: a write that was just
+// acknowledged through another node may not have reached the owner that was queried first. If no
+// majority is reachable, it returns the first result.
 func Confirm[T any](ctx context.Context, read func(context.Context) (T, error)) (T, error) {
 	v, err := read(ctx)
 	if social.KindOf(err) != social.NotFound {
@@ -78,7 +79,7 @@ func Latest[T any](ctx context.Context, read func(context.Context) (T, error)) (
 	return v, err
 }
 
-// Surely reads rows as a majority has them or, if none can be reached, as one owner does.
+// GetConfirmed reads rows from a majority or, if no majority is reachable, from one owner.
 func Surely(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row, error) {
 	return Latest(ctx, func(ctx context.Context) ([]crdt.Row, error) { return rows.GetMany(ctx, keys) })
 }
@@ -86,7 +87,8 @@ func Surely(ctx context.Context, rows store.Rows, keys ...store.Key) ([]crdt.Row
 // fewRows is more rows than most accounts have in any of the families of ReaderRows.
 const fewRows = 512
 
-// ReaderRows returns reads of the rows that decide how any page looks to a user, for Subscriptions.Prefetch.
+// ReaderRows returns reads of the rows that affect how every page looks to a user, for
+// Subscriptions.Prefetch.
 func ReaderRows(user string) []store.Read {
 	reads := append(make([]store.Read, 0, 16), store.RowRead(User(user)))
 	for _, family := range [...]store.Family{
@@ -98,7 +100,7 @@ func ReaderRows(user string) []store.Read {
 	return reads
 }
 
-// ScanEach scans some ranges at once: each may take a round trip.
+// ScanEach scans several ranges concurrently, since each may take a round trip.
 func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]store.Entry, error) {
 	found := make([][]store.Entry, len(rs))
 	var group errgroup.Group
@@ -111,8 +113,8 @@ func ScanEach(ctx context.Context, rows store.Rows, rs ...store.Range) ([][]stor
 	return found, group.Wait()
 }
 
-// Behind turns the failure of a condition on a row that was read just now into store.ErrBehind: the
-// coordinator has not received the row yet.
+// NotFoundAsBehind converts store.ErrNotFound, from a write's condition on a row that was just
+// read, into store.ErrBehind: the coordinator has not received the row yet.
 func Behind(err error) error {
 	if errors.Is(err, store.ErrNotFound) {
 		return fmt.Errorf("%w: %w", store.ErrBehind, err)

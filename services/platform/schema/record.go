@@ -14,8 +14,8 @@ import (
 // Reading it again does not help.
 var ErrMalformed = errors.New("schema: malformed record")
 
-// Records are CBOR arrays that begin with the number of their version, so that a
-// later release can tell what it reads. Equal records have equal bytes.
+// Records are CBOR arrays that begin with a version number, so that later releases can identify the
+// format. Equal records have equal bytes.
 const (
 	userVersion       = 1
 	credentialVersion = 1
@@ -65,8 +65,8 @@ func birthValue(row crdt.Row) ([]byte, error) {
 	return birth.Value, nil
 }
 
-// Document returns the value of a row that is seldom read, and kept as the API shows it. It needs no
-// version, since the API only ever gains members.
+// Document encodes the value of a row that is rarely read, and is stored in its API form. It needs
+// no version, since the API only ever gains fields.
 func Document(v any) []byte { return must(json.Marshal(v)) }
 
 // DecodeDocument reads a row whose value is a Document.
@@ -75,7 +75,8 @@ func DecodeDocument[T any](row crdt.Row) (v T, err error) {
 	return v, err
 }
 
-// DecodeDocumentInto sets the members of v that the Document of a row has, and leaves the others.
+// DecodeDocumentInto sets the fields of v that a row's Document contains, and leaves the others
+// unchanged.
 func DecodeDocumentInto(row crdt.Row, v any) error {
 	value, err := birthValue(row)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// Agreed is the key of the fact that a user wants to be friends with another. They are
-// friends if both do.
+// Agreed is the key that records that a user wants to be friends with another. They are friends if
+// both do.
 func Agreed(user, other string) store.Key { return pair(FamilyAgreed, user, other) }
 
 // Asked is the key of Agreed's reverse index row on the other's side.
@@ -25,8 +25,8 @@ func Applicant(followee, user string) store.Key { return pair(FamilyApplicant, f
 // Approved is the value of a follow that the followee has approved.
 var Approved = []byte{2}
 
-// Since returns when a follow, a like or another relation was made. For one that was imported
-// without a time it returns that of the import, and known is false.
+// Since returns when a follow, like or other relation was created. For one that was imported
+// without a time, it returns the time of the import, and known is false.
 func Since(row crdt.Row) (at time.Time, known bool) {
 	if at = TimeOf(row, FieldSince); !at.IsZero() {
 		return at, true
@@ -35,41 +35,41 @@ func Since(row crdt.Row) (at time.Time, known bool) {
 	return birth.Time.Time(), !bytes.Equal(birth.Value, Quiet)
 }
 
-// Ended is the key of an act, an id, by which a user ended another's earlier agreement
-// (see Ending). Each act has its own row, so that fan-out can remove the row of an act
-// that it has processed and never that of a later one.
+// Ended is the key of an action, given by its id, with which a user ended another's earlier
+// agreement (see Ending). Each action has its own row, so that fan-out can remove the row of a
+// processed action without affecting a later one.
 func Ended(user, other, act string) store.Key {
 	return pair(FamilyEnded, user, other+separator+act)
 }
 
-// EndedBetween selects up to limit acts by which a user ended another's agreement and
-// that fan-out has not processed yet.
+// EndedBetween selects up to limit actions with which a user ended another's agreement, and which
+// fan-out has not processed yet.
 func EndedBetween(user, other string, limit int) store.Range {
 	return store.Range{Slot: slot(user), Family: FamilyEnded, Prefix: user + separator + other + separator, Limit: limit}
 }
 
-// SplitEnded returns the parts of the key of an act.
+// SplitEnded returns the parts of an Ended key.
 func SplitEnded(k store.Key) (user, other string) {
 	user, rest, _ := Split(k)
 	other, _, _ = Split(store.Key{Sort: rest})
 	return user, other
 }
 
-// Block is the key of the fact that a user blocks another.
+// Block is the key that records that a user blocks another.
 func Block(blocker, blocked string) store.Key { return pair(FamilyBlock, blocker, blocked) }
 
-// BlockedBy is the key of Block's reverse index row on the blocked one's side.
+// BlockedBy is the key of Block's reverse index row on the blocked user's side.
 func BlockedBy(blocked, blocker string) store.Key { return pair(FamilyBlockedBy, blocked, blocker) }
 
-// Mute is the key of the fact that a user hides another from timelines.
+// Mute is the key that records that a user hides another from timelines.
 func Mute(muter, muted string) store.Key { return pair(FamilyMute, muter, muted) }
 
-// MutedBy is the key of Mute's reverse index row on the muted one's side. It is shown to nobody: it
-// names the rows to remove with an account.
+// MutedBy is the key of Mute's reverse index row on the muted user's side. It is never shown, and
+// is used to find the rows to remove with an account.
 func MutedBy(muted, muter string) store.Key { return pair(FamilyMutedBy, muted, muter) }
 
-// Ending is what an act ends: the other's agreement to be friends or, beyond that,
-// also the other's follow.
+// Ending specifies what an action ends: the other user's agreement to be friends, or both that and
+// the other user's follow.
 type Ending uint8
 
 // The endings. Their numbers are on disk.
@@ -78,10 +78,10 @@ const (
 	EndsAll        Ending = 2
 )
 
-// EncodeEnding returns the value of the row of an act.
+// EncodeEnding returns the value of an Ended row.
 func EncodeEnding(e Ending) []byte { return []byte{byte(e)} }
 
-// DecodeEnding reads the row of an act.
+// DecodeEnding reads an Ended row.
 func DecodeEnding(row crdt.Row) (Ending, error) {
 	value, err := birthValue(row)
 	if err != nil {

@@ -1,14 +1,14 @@
-// Package schema defines how the domain is stored: the families of rows, their keys, the
-// encodings of their values, and the paging of lists.
+// Package schema defines how the domain is stored: the families of rows, their keys, the encodings
+// of their values, and the pagination of lists.
 //
-// Everything of a user lies in the user's slot, a post in its author's slot, a claim to a
-// username in the name's slot, and the posts with a hashtag in the tag's slot. The table in
+// All of a user's data is in the user's slot, a post is in its author's slot, a claim to a username
+// is in the name's slot, and the posts with a hashtag are listed in the tag's slot. The table in
 // families.go declares every kind of row, and fields.go the fields of each.
 //
-// A source row records what a user did. A reverse index row repeats it beside the account, post or
-// channel concerned; its value, a Cause, says when the source was written. All other rows
-// are derived, too. services/fanout writes them, or they are written together with their
-// source where both lie in one slot.
+// A source row records a user's action. A reverse index row repeats it in the slot of the target
+// account, post or channel; its value, a Cause, records when the source was written. All other rows
+// are derived too. services/fanout writes them, or they are written together with their source if
+// both are in one slot.
 package schema
 
 import (
@@ -21,8 +21,7 @@ import (
 	"grapevine/store"
 )
 
-// separator parts the two halves of a sort key. Ids, hashes and names never
-// contain it.
+// separator separates the two halves of a sort key. Ids, hashes and names never contain it.
 const separator = "/"
 
 // slot returns the slot of an id. Anything else addresses slot 0, where nothing is stored
@@ -52,7 +51,7 @@ func Name(name string) store.Key {
 	return store.Key{Slot: store.Slot(social.NameSlot(name)), Family: FamilyName, Sort: social.FoldName(name)}
 }
 
-// Succession is the key of a row beside a claim to a name. Of several requests that take
+// Succession is the key of a row stored with the claim to a name. If several requests try to take
 // over an abandoned claim, only the one that creates this row succeeds.
 func Succession(name, abandoned string) store.Key {
 	k := Name(name)
@@ -60,7 +59,7 @@ func Succession(name, abandoned string) store.Key {
 	return k
 }
 
-// Following is the key of the fact that follower follows followee.
+// Following is the key that records that follower follows followee.
 func Following(follower, followee string) store.Key { return pair(FamilyFollowing, follower, followee) }
 
 // Follower is the key of Following's reverse index row on the followee's side.
@@ -99,9 +98,9 @@ func Notice(user, notice string) store.Key { return pair(FamilyNotice, user, not
 // FormerName is the key of a name that a user had and whose claim is to be released.
 func FormerName(user, name string) store.Key { return pair(FamilyFormerName, user, name) }
 
-// Departed is the key that marks an account as deleted, with everything it had. The row
-// stays for good and holds only the id. It makes fan-out remove rows that arrive later
-// from nodes that had not heard of the deletion.
+// Departed is the key that marks an account and all its data as deleted. The row is permanent and
+// holds only the id. It makes fan-out remove rows that arrive later from nodes that had not
+// received the deletion.
 func Departed(user string) store.Key { return single(FamilyDeparted, user) }
 
 // Split returns the two halves of the Sort of a two-part key, and false for
@@ -129,7 +128,7 @@ func Of(f store.Family, owner, after string, reverse bool, limit int) store.Rang
 	return ofIn(slot(owner), f, owner, after, reverse, limit)
 }
 
-// ofIn is Of for an owner that is no id, and lies in a given slot.
+// ofIn is like Of, for an owner that is not an id and is stored in the given slot.
 func ofIn(s store.Slot, f store.Family, owner, after string, reverse bool, limit int) store.Range {
 	r := store.Range{Slot: s, Family: f, Prefix: owner + separator, Reverse: reverse, Limit: limit}
 	if after != "" {

@@ -10,7 +10,7 @@ import (
 	"grapevine/store"
 )
 
-// Flag returns the value of a field that says yes or no.
+// Flag returns the value of a boolean field.
 func Flag(field uint8, on bool) store.FieldValue {
 	if on {
 		return store.FieldValue{ID: field, Value: []byte{1}}
@@ -18,7 +18,7 @@ func Flag(field uint8, on bool) store.FieldValue {
 	return store.FieldValue{ID: field}
 }
 
-// Text returns the value of a field that has a text.
+// Text returns the value of a text field.
 func Text(field uint8, s string) store.FieldValue {
 	return store.FieldValue{ID: field, Value: []byte(s)}
 }
@@ -29,7 +29,7 @@ func TextOf(row crdt.Row, field uint8) string {
 	return string(f.Value)
 }
 
-// Time returns the value of a field that has a time, to the millisecond.
+// Time returns the value of a time field, with millisecond precision.
 func Time(field uint8, t time.Time) store.FieldValue {
 	return store.FieldValue{ID: field, Value: EncodeTime(t)}
 }
@@ -54,8 +54,8 @@ func Set(k store.Key, fields ...store.FieldValue) store.Mutation {
 	return store.Mutation{Key: k, Op: store.Update, If: store.IfExists, Fields: fields}
 }
 
-// StandingOf reads a user row. Each standing has a field, so that of two which the sides of a split
-// have set, the severer counts.
+// StandingOf reads the standing in a user row. Each standing has its own field, so that if two
+// sides of a split set different ones, the more severe wins.
 func StandingOf(row crdt.Row) social.Standing {
 	switch {
 	case IsSet(row, FieldSuspended):
@@ -71,24 +71,25 @@ func StandingOf(row crdt.Row) social.Standing {
 // MutedWords reads a user row.
 func MutedWords(row crdt.Row) ([]string, error) { return decodeTexts(row, FieldMutedWords) }
 
-// What can change about the reach of an account.
+// The aspects of an account's reach that can change.
 const (
 	ReachStanding = "standing"
 	ReachSearch   = "search"
 	ReachLock     = "lock"
 )
 
-// Reached returns the mutation that goes with a change of who finds an account, or may follow it.
-// The change log names rows and not fields: this row tells its readers to look at all posts or
-// followers of the account again, which they need not do for a new bio.
+// ReachChanged returns the mutation to write along with a change in who can find or follow an
+// account. The change log names rows, not fields, so this row signals its readers to recheck all of
+// the account's posts or followers, which they need not do for a new bio.
 func Reached(user, what string) store.Mutation {
 	return store.Mutation{Key: pair(FamilyReach, user, what), Op: store.Put}
 }
 
-// concernedRows bounds the keys that Concerned passes at once.
+// affectedChunk is the maximum number of keys that VisitAffectedPosts passes at once.
 const concernedRows = 500
 
-// Concerned visits the keys of the posts that are found by others since a row of Reached has changed.
+// VisitAffectedPosts visits the keys of the posts whose discoverability is affected by a
+// ReachChanged row.
 func Concerned(ctx context.Context, rows store.Rows, reach store.Key, visit func(context.Context, []store.Key) error) error {
 	user, what, _ := Split(reach)
 	for after, more := "", what != ReachLock; more; {

@@ -11,12 +11,11 @@ import (
 	"grapevine/services/social"
 )
 
-// newer is the first character of a cursor that asks for items newer than the id after
-// it.
+// newer is the prefix of a cursor that requests items newer than the id that follows it.
 const newer = "~"
 
-// Timeline defines how the pages of a list of posts are made: newest first, with cursors
-// in both directions, within a time range.
+// Timeline defines how a list of posts is paginated: newest first, with cursors in both directions,
+// within a time range.
 type Timeline[T any] struct {
 	// Scan returns up to limit ids that come after the given one, or from the beginning
 	// when it is empty, and fewer only at the end. Older ids come newest first, newer
@@ -38,7 +37,7 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.P
 	if len(after) > 0 && after[:1] == newer {
 		after, wantsNewer = after[1:], true
 		if after == "" {
-			after = "-" // no id: Verify refuses it
+			after = "-" // not an id, so Verify rejects it
 		}
 	}
 	pages := List[T]{
@@ -59,7 +58,8 @@ func (l Timeline[T]) Page(ctx context.Context, cut social.PageRequest) (social.P
 	return page, nil
 }
 
-// Accounts is Page for a list of accounts, which is oldest first unless the cut asks otherwise.
+// Accounts is like Page, for a list of accounts, which is oldest first unless the cut requests
+// otherwise.
 func (l Timeline[T]) Accounts(ctx context.Context, cut social.PageRequest) (social.Page[T], error) {
 	if cut.NewestFirst {
 		return l.Page(ctx, cut)
@@ -72,8 +72,8 @@ func (l Timeline[T]) Accounts(ctx context.Context, cut social.PageRequest) (soci
 	}.Page(ctx, cut)
 }
 
-// turned puts a page of newer items, which were found oldest first, into the usual order.
-// It always has a next page, because the cursor came from there.
+// reversePage puts a page of newer items, which were found oldest first, into the usual order. It
+// always has a next page, because the cursor came from there.
 func turned[T any](found social.Page[T], e ends, after string) social.Page[T] {
 	slices.Reverse(found.Items)
 	return social.Page[T]{Items: found.Items, Next: e.first, Prev: newer + cmp.Or(found.Next, e.last, after)}
@@ -118,9 +118,8 @@ func Earliest(at time.Time) string {
 	return id.String()
 }
 
-// maxID is after all ids.
+// maxID sorts after all ids.
 const maxID = "7ZZZZZZZZZZZZZZZZZZZZZZZZZ"
 
-// before returns a string that sorts before an id from earliest, and after all smaller
-// ids.
+// before returns a string that sorts before an id from Earliest, and after all smaller ids.
 func before(id string) string { return id[:len(id)-1] }

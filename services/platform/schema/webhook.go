@@ -69,8 +69,8 @@ func WebhookListeners(channel string, after *store.Key, limit int) store.Range {
 	return r
 }
 
-// WebhookKeys are the nonces from which a webhook's signing keys are derived. After a
-// rotation the former one signs too, for a while.
+// WebhookKeys are the nonces from which a webhook's signing keys are derived. After a rotation, the
+// former key also signs for a while.
 type WebhookKeys struct {
 	Current, Former []byte
 	Since           time.Time // of Current
@@ -80,15 +80,16 @@ type WebhookKeys struct {
 type Hook struct {
 	social.Webhook
 	Keys WebhookKeys
-	// Restored is when the webhook was restored from a backup, zero for one that was not.
-	// What happened before is derived again, but was told.
+	// Restored is when the webhook was restored from a backup, or zero if it was not. Earlier
+	// events are derived again, but were already sent.
 	Restored time.Time
 }
 
-// IsTold reports whether an enabled webhook gets an event. Subject is an id with the time of it.
+// ShouldReceive reports whether an enabled webhook should receive an event. subject is an id that
+// contains the event's time.
 func (h Hook) IsTold(event, subject string) bool { return h.Wants(event) && !h.KnewOf(subject) }
 
-// KnewOf reports whether a restored webhook was told of a subject before.
+// SentBeforeRestore reports whether a subject was sent to a restored webhook before the restore.
 func (h Hook) KnewOf(subject string) bool { return social.TimeOf(subject).Before(h.Restored) }
 
 type webhookRecord struct {
@@ -188,11 +189,11 @@ type Delivery struct {
 	Progress Progress
 }
 
-// Matter is what an event is about, if its subject does not say it.
+// EventDetails describes what an event is about, if its subject does not.
 type Matter struct {
-	User string // whom a notification tells, if it goes to operators
-	// Post is the post that was made, edited or deleted: its ID, Author, Visibility and
-	// Mentions, so that it is known who could see it.
+	User string // the recipient of a notification that is sent to operators
+	// Post is the post that was created, edited or deleted. It holds ID, Author, Visibility and
+	// Mentions, which determine who could see it.
 	Post social.Post
 }
 
@@ -233,7 +234,7 @@ func decodeMatter(value []byte) (Matter, error) {
 type Progress struct {
 	State                social.DeliveryState
 	Attempts             int
-	Status               int // of the last reply, 0 where none came
+	Status               int // of the last response; 0 if there was none
 	Error                string
 	Last, Next, Finished time.Time // zero where there is none
 	// Act is what the event told, if it was accepted and tells of an act that can be
@@ -258,7 +259,7 @@ type progressRecord struct {
 	Last, Next, Finished int64 // Unix milliseconds, 0 where there is none
 }
 
-// deliveryStates are the numbers of social's states on disk.
+// deliveryStates maps the numbers on disk to delivery states.
 var deliveryStates = [...]social.DeliveryState{0: social.DeliveryPending, 1: social.DeliveryDelivered, 2: social.DeliveryDead}
 
 // DeliveryID returns the id of the delivery of an event to a webhook. It is
@@ -277,7 +278,7 @@ func NewDelivery(user, webhook, event, subject string) store.Mutation {
 	}
 }
 
-// NewDeliveryOf is NewDelivery for an event with a matter.
+// NewDeliveryOf is like NewDelivery, for an event with details.
 func NewDeliveryOf(user, webhook, event, subject string, about Matter) store.Mutation {
 	m := NewDelivery(user, webhook, event, subject)
 	m.Fields = []store.FieldValue{about.field()}

@@ -12,12 +12,12 @@ import (
 	"grapevine/store"
 )
 
-// A follow, like, repost, vote or reply has a row beside its target, and counts are numbers of
-// these rows. While moderators hide the account that acted, the row stays and gets a marker in the
-// same slot. So a count subtracts the markers and looks up no account.
+// A follow, like, repost, vote or reply has a row under its target, and counts are the numbers of
+// these rows. While moderators hide the acting account, the row is kept and gets a marker in the
+// same slot. So a count subtracts the markers, and needs no account lookups.
 
-// Withheld is the key of the fact that a row beside another account or a post is not counted, since
-// its actor is hidden. It lies in the actor's slot; its reverse index row is Discounted.
+// Withheld is the key that records that a row under another account or a post is not counted,
+// because its actor is hidden. It is in the actor's slot; its reverse index row is Discounted.
 func Withheld(actor string, counted store.Key) store.Key {
 	target, other, _ := Split(counted)
 	return pair(FamilyWithheld, actor, strconv.Itoa(int(counted.Family))+separator+other+separator+target)
@@ -40,10 +40,10 @@ func SplitWithheld(k store.Key) (actor string, counted store.Key) {
 	return parts[0], pair(store.Family(family), parts[3], parts[2])
 }
 
-// markersAtOnce bounds a scan of markers.
+// markersAtOnce is the maximum number of markers per scan.
 const markersAtOnce = 1000
 
-// Marked returns the keys of the rows beside an account or a post that have a marker, up to
+// Marked returns the keys of the rows under an account or post that have a marker, up to
 // social.MaxCount. A marker may briefly outlive its row.
 func Marked(target string, scan func(store.Range) ([]store.Entry, error)) (map[store.Key]bool, error) {
 	keys := map[store.Key]bool{}
@@ -62,7 +62,7 @@ func Marked(target string, scan func(store.Range) ([]store.Entry, error)) (map[s
 	}
 }
 
-// Discounts returns the existing rows beside an account or a post that have a marker.
+// Discounts returns the existing rows under an account or post that have a marker.
 func Discounts(ctx context.Context, rows store.Rows, target string) (existing []store.Key, _ error) {
 	marked, err := Marked(target, func(r store.Range) ([]store.Entry, error) { return rows.Scan(ctx, r) })
 	if err != nil || len(marked) == 0 {

@@ -8,14 +8,14 @@ import (
 	"grapevine/store"
 )
 
-// Blocks keeps blocks in memory. The zero value is ready for use.
+// Blocks stores blocks in memory. The zero value is ready for use.
 type Blocks struct {
 	mu   sync.Mutex
 	held map[store.BlockID][]byte
 	fail func(id store.BlockID, put bool) error
 }
 
-// Put keeps a block.
+// Put stores a block.
 func (b *Blocks) Put(ctx context.Context, data []byte) (store.BlockID, error) {
 	id := store.BlockIDOf(data)
 	b.mu.Lock()

@@ -22,7 +22,7 @@ func (s *Store) Copy(p store.Partition) (applied *causal.Vector, number int, ok 
 	return applied, 1, int(p) < Partitions
 }
 
-// Look implements store.Copies.
+// View implements store.Copies.
 func (s *Store) Look(_ context.Context, fn func(store.Look) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -32,7 +32,7 @@ func (s *Store) Look(_ context.Context, fn func(store.Look) error) error {
 // CatchUp implements store.Copies. There are no other owners.
 func (s *Store) CatchUp(context.Context, []store.Partition) {}
 
-// look implements store.Look while s.mu is held.
+// view implements store.View while s.mu is held.
 type look struct{ s *Store }
 
 func (l look) Get(k store.Key) (crdt.Row, error)         { return l.s.rows[k], nil }

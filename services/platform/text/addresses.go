@@ -14,8 +14,8 @@ import (
 // atSigns are the characters that separate the parts of an address.
 const atSigns = "@＠﹫"
 
-// LocalName returns the username in an address on one of the hosts, with or without its first @.
-// It returns false for anything else.
+// LocalName returns the username in an address on one of the hosts, with or without a leading @. It
+// returns false for anything else.
 func LocalName(address string, hosts ...string) (string, bool) {
 	address = strings.TrimLeft(address, atSigns)
 	i := strings.IndexAny(address, atSigns)
@@ -83,7 +83,7 @@ func withoutPort(host string) string {
 	return host
 }
 
-// endsHost reports whether a text that follows a host's name adds nothing to that name, and no port.
+// endsHost reports whether the text after a host name neither extends the name nor adds a port.
 func endsHost(after string) bool {
 	r, size := utf8.DecodeRuneInString(after)
 	next, _ := utf8.DecodeRuneInString(after[size:])
@@ -99,7 +99,8 @@ func endsHost(after string) bool {
 	return !spaced(r)
 }
 
-// isLocal reports whether what links took for an address elsewhere ends with one on these hosts.
+// isLocal reports whether a string that links parsed as a remote address ends with an address on
+// one of these hosts.
 func isLocal(address string, hosts []string) bool {
 	last := strings.LastIndexAny(address, atSigns)
 	return last > 0 && !strings.Contains(address, "/") && strings.ContainsAny(address[:last], atSigns) && atHost(address[last:], hosts) > 0

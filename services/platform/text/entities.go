@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Type says what a part of a text stands for.
+// Type is the kind of an Entity.
 type Type string
 
 // The types of entities.
@@ -18,7 +18,7 @@ const (
 	Link    Type = "link"
 )
 
-// Entity is a part of a text that leads somewhere.
+// Entity is a mention, hashtag or link in a text.
 type Entity struct {
 	Type     Type   `json:"type" enum:"mention,tag,link"`
 	Start    int    `json:"start" doc:"The offset of its first character, including the @ or #. Offsets count code points from 0."`
@@ -29,7 +29,7 @@ type Entity struct {
 	URL      string `json:"url,omitempty" doc:"For a link: its URL. It always starts with http:// or https://, even if the text has no scheme."`
 }
 
-// Bounds of a text. What is beyond them is plain text.
+// Limits per text. Anything beyond them is plain text.
 const (
 	MaxTag      = 64  // characters of a hashtag
 	MaxTags     = 32  // different hashtags
@@ -37,16 +37,16 @@ const (
 	MaxEntities = 256 // mentions, hashtags and links, repeated ones included
 )
 
-// Signs are the characters of which one is in every mention and hashtag.
+// Sigils are the characters that start a mention or hashtag.
 const Signs = "@#＠﹫＃﹟"
 
-// Entities returns the mentions, hashtags and links of a text, in order and without
-// overlaps. A mention has the name that the text calls, in lower case, as Username, and no
-// User: whether somebody has the name is the caller's to find out.
+// Entities returns the mentions, hashtags and links of a text, in order and without overlaps. A
+// mention's Username is the name in the text, in lower case, and its User is empty: the caller must
+// resolve the name.
 //
-// Hashtags follow UAX #31, section 6, with letters, marks, digits and _ of any script. An
-// @ or # within a link, an e-mail address or a word names nothing. An address such as
-// @ada@example.org is a mention only if it is on one of the hosts.
+// Hashtags follow UAX #31, section 6, with letters, marks, digits and _ of any script. An @ or #
+// within a link, an email address or a word is ignored. An address such as @ada@example.org is a
+// mention only if it is on one of the hosts.
 func Entities(s string, hosts ...string) []Entity {
 	f := finder{text: s, hosts: hosts, before: ' '}
 	if mayLink(s) {
@@ -65,20 +65,20 @@ func Entities(s string, hosts ...string) []Entity {
 	return f.found
 }
 
-// HasSigns reports whether a text has one of Signs.
+// HasSigils reports whether a text contains one of Sigils.
 func HasSigns(s string) bool {
 	return strings.IndexByte(s, '@') >= 0 || strings.IndexByte(s, '#') >= 0 || strings.IndexByte(s, wideSigns) >= 0 && strings.ContainsAny(s, Signs)
 }
 
-// MayHaveSigns is HasSigns for a text among other bytes.
+// MayHaveSigils is like HasSigils, for a text embedded in other bytes.
 func MayHaveSigns(b []byte) bool {
 	return bytes.IndexByte(b, '@') >= 0 || bytes.IndexByte(b, '#') >= 0 || bytes.IndexByte(b, wideSigns) >= 0
 }
 
-// wideSigns is the first byte of the Signs that are not of ASCII.
+// wideSigils is the first byte of the non-ASCII Sigils.
 const wideSigns = 0xef
 
-// mayLink reports whether a point or a colon stands within a word.
+// mayLink reports whether a dot or colon occurs within a word.
 func mayLink(s string) bool {
 	for i := range len(s) - 1 {
 		if (s[i] == '.' || s[i] == ':') && s[i+1] > ' ' {
@@ -91,7 +91,7 @@ func mayLink(s string) bool {
 // Tags returns the hashtags of a text, folded, without duplicates, in their order.
 func Tags(s string) []string { return TagsOf(Entities(s)) }
 
-// TagsOf returns the different hashtags among entities.
+// TagsOf returns the distinct hashtags among entities.
 func TagsOf(found []Entity) []string {
 	var tags []string
 	for _, e := range found {
@@ -102,7 +102,7 @@ func TagsOf(found []Entity) []string {
 	return tags
 }
 
-// NamesOf returns the different names among entities that are mentions.
+// NamesOf returns the distinct mentioned names among entities.
 func NamesOf(found []Entity) []string {
 	var names []string
 	for _, e := range found {
@@ -125,8 +125,8 @@ func UsersOf(found []Entity) []string {
 	return ids
 }
 
-// Leading returns the entities that lead somewhere, given the ids of the users whom names
-// stand for. It drops mentions of others.
+// Resolve sets the user of each mention from users, which maps names to ids, and returns the
+// entities without the mentions that have no user.
 func Leading(found []Entity, users map[string]string) []Entity {
 	var all []Entity
 	for _, e := range found {
@@ -140,7 +140,7 @@ func Leading(found []Entity, users map[string]string) []Entity {
 	return all
 }
 
-// finder reads a text from its beginning to its end.
+// finder scans a text from start to end.
 type finder struct {
 	text   string
 	hosts  []string
@@ -154,7 +154,7 @@ type finder struct {
 // scan finds mentions and hashtags that begin before to.
 func (f *finder) scan(to int) {
 	for f.at < to {
-		if c := f.text[f.at]; c < utf8.RuneSelf && c != '@' && c != '#' { // as most are
+		if c := f.text[f.at]; c < utf8.RuneSelf && c != '@' && c != '#' { // the common case
 			f.at, f.before = f.at+1, rune(c)
 			continue
 		}
@@ -197,9 +197,9 @@ func tooMany(all []string, one string, limit int) bool {
 	return len(all) >= limit && !slices.Contains(all, one)
 }
 
-// name returns the length of the username at the beginning of rest, which follows an @ at
-// start, or 0 if that mentions nobody here: the @ is within a word, a letter that no name
-// has follows, or the name is one at another server.
+// name returns the length of the username at the beginning of rest, which follows an @ at start. It
+// returns 0 if this is not a local mention: the @ is within a word, the name is followed by a
+// letter that usernames cannot contain, or the name is on another server.
 func (f *finder) name(start int, rest string) int {
 	before := strings.TrimRight(f.text[:start], "_")
 	if r, _ := utf8.DecodeLastRuneInString(before); before != "" && spaced(r) {
@@ -225,7 +225,7 @@ func (f *finder) name(start int, rest string) int {
 // fullWidth reports whether a character is the wide form of an ASCII one, as East Asian keyboards type it.
 func fullWidth(r rune) bool { return r >= '！' && r <= '～' }
 
-// hasDomain reports whether a text that follows a name goes on with @ and a host's name.
+// hasDomain reports whether the text after a name continues with @ and a host name.
 func hasDomain(s string) bool {
 	r, size := utf8.DecodeRuneInString(s)
 	if r != '@' && r != '＠' {
@@ -240,26 +240,26 @@ func hasDomain(s string) bool {
 	return unicode.IsLetter(next) || unicode.IsDigit(next)
 }
 
-// tag returns the length of the hashtag at the beginning of rest, which follows a # at
-// start, or 0 if there is none. A # in HTML or in a path is no hashtag's.
+// tag returns the length of the hashtag at the beginning of rest, which follows a # at start, or 0
+// if there is none. A # in HTML or in a path does not start a hashtag.
 func (f *finder) tag(start int, rest string) int {
 	if tagRune(f.before) || strings.ContainsRune("&/=", f.before) ||
 		strings.HasSuffix(f.text[:start], `="`) || strings.HasSuffix(f.text[:start], `='`) {
 		return 0
 	}
 	if r, _ := utf8.DecodeRuneInString(rest); unicode.Is(unicode.M, r) {
-		return 0 // it changes the #, as in the emoji of a key
+		return 0 // a mark modifies the #, as in the keycap emoji
 	}
 	return tagEnd(rest)
 }
 
-// tagEnd returns the length of the longest beginning of s that is written like a hashtag.
+// tagEnd returns the length of the longest prefix of s that has hashtag syntax.
 func tagEnd(s string) int {
 	end, dotted := 0, true
 	for i, r := range s {
 		switch {
 		case tagRune(r):
-			if strings.HasPrefix(s[i+utf8.RuneLen(r):], "\uFE0F") { // a digit's emoji
+			if strings.HasPrefix(s[i+utf8.RuneLen(r):], "\uFE0F") { // a keycap digit emoji
 				return end
 			}
 			end, dotted = i+utf8.RuneLen(r), false
@@ -278,13 +278,13 @@ func tagRune(r rune) bool {
 	return unicode.In(r, unicode.L, unicode.Nl, unicode.Nd, unicode.Mn, unicode.Mc, unicode.Pc) || r == '׳'
 }
 
-// medial reports whether a character can be within a hashtag, between others: the optional
-// medial characters of UAX #31 that are not punctuation between words as well.
+// medial reports whether a character can occur in the middle of a hashtag: the optional medial
+// characters of UAX #31 that are not also punctuation between words.
 func medial(r rune) bool {
 	switch r {
 	case '\u00B7', '\u0387', '\u2027', // middle dots: il·lusió
-		'\u30FB', '\uFF65', '\u30A0', // of Katakana: スター・ウォーズ
-		'\u05F4', '\u0F0B': // within acronyms of Hebrew, between syllables of Tibetan
+		'\u30FB', '\uFF65', '\u30A0', // Katakana: スター・ウォーズ
+		'\u05F4', '\u0F0B': // within Hebrew acronyms, between Tibetan syllables
 		return true
 	}
 	return false
@@ -300,19 +300,20 @@ func joiner(r rune) bool {
 	return false
 }
 
-// spaced reports whether a character is of a word, in a script that separates words.
+// spaced reports whether a character is a word character in a script that separates words with
+// spaces.
 func spaced(r rune) bool {
 	return (unicode.IsLetter(r) || unicode.IsNumber(r) || unicode.Is(unicode.M, r)) && !unspaced(r)
 }
 
-// unspaced reports whether a letter is of a script that does not separate words, or adds
-// particles to them, so that it can follow a name or a link without belonging to it.
+// unspaced reports whether a letter belongs to a script that does not separate words, or attaches
+// particles to them, so that it can follow a name or link without being part of it.
 func unspaced(r rune) bool {
 	return r >= 0x0E00 && (r == 'ー' || unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul,
 		unicode.Bopomofo, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar, unicode.Tibetan))
 }
 
-// span returns the length in bytes of the beginning of s whose characters are all in a set.
+// span returns the length in bytes of the longest prefix of s whose characters all satisfy in.
 func span(s string, in func(rune) bool) int {
 	if n := strings.IndexFunc(s, func(r rune) bool { return !in(r) }); n >= 0 {
 		return n
@@ -320,9 +321,9 @@ func span(s string, in func(rune) bool) int {
 	return len(s)
 }
 
-// FoldTag returns the form in which hashtags are compared, without the #, or "" for what
-// is none. Hashtags are letters, digits and _ of any script, not digits alone, and at most
-// MaxTag characters.
+// FoldTag returns the form in which hashtags are compared, without the #, or "" for an invalid
+// hashtag. Hashtags consist of letters, digits and _ of any script, not only digits, and have at
+// most MaxTag characters.
 func FoldTag(tag string) string {
 	tag = strings.TrimLeft(tag, "#＃﹟")
 	if tag == "" || tagEnd(tag) != len(tag) {

@@ -10,7 +10,7 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// shown writes the entities of a text as "part>target", after checking their places.
+// shown formats the entities of a text as "part>target", after checking their offsets.
 func shown(t *testing.T, s string) []string {
 	t.Helper()
 	chars := []rune(s)
@@ -96,7 +96,7 @@ func TestAHashtagIsAWholeWordInAnyScript(t *testing.T) {
 		"#1 #2024 #1_2 #_ #": nil,
 		"#1st #top10":        {"#1st", "#top10"},
 		"C# F# a#b":          nil,
-		"#a#b":               {"#a"}, // as UAX #31 has it
+		"#a#b":               {"#a"}, // as specified by UAX #31
 		"#a,#b/#c":           {"#a", "#b"},
 		"#नमस्ते #हिन्दी #เบอร์โทร":            {"#नमस्ते", "#हिन्दी", "#เบอร์โทร"},
 		"#il·lusió, #col·legi·":                {"#il·lusió", "#col·legi"},
@@ -179,7 +179,7 @@ func TestReadingTakesNoLongerThanTheTextIsLong(t *testing.T) {
 	for _, part := range []string{"http://a.b/(", "a.io/(", "x_x.io_", "@a.io", "#a·", "请a.io", "a@b.io", "https://a.io/[{(", ",http://a", "_@"} {
 		began := time.Now()
 		text.Entities(strings.Repeat(part, 5000/utf8.RuneCountInString(part)))
-		if took := time.Since(began); took > 2*time.Second { // 20 ms, unless the time grows with the square
+		if took := time.Since(began); took > 2*time.Second { // 20 ms, unless the time is quadratic
 			t.Errorf("%s, repeated, took %v", part, took)
 		}
 	}

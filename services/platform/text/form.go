@@ -1,9 +1,9 @@
-// Package text compares what people typed, whatever keyboard, system or hand it came from.
+// Package text normalizes user input so that it can be compared regardless of keyboard, system or
+// spelling habits.
 //
-// Two spellings are the same name if Name gives the same for both, and the same word in a
-// search if Word does. Both accept any text, and give what they gave when they are called
-// again on their own result. What was typed is what is kept and shown; these forms are for
-// comparing alone.
+// Two spellings are the same name if Name returns the same for both, and the same search word if
+// Word does. Both functions accept any text and are idempotent. The original input is what is
+// stored and shown; the normalized forms are only for comparison.
 package text
 
 import (
@@ -15,15 +15,14 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Name returns the form in which names are compared that people give to things, such as
-// hashtags. It has no differences of case, width and composition, none between letters
-// and digits that look alike and lie on different keyboards, and nothing that cannot be
-// seen. Accents stay: they tell names apart.
+// Name returns the normalized form of a user-chosen name, such as a hashtag. It removes differences
+// of case, width and composition, unifies look-alike letters and digits from different keyboards,
+// and drops invisible characters. Accents are kept, because they distinguish names.
 func Name(s string) string {
 	if ascii(s) {
 		return strings.ToLower(s)
 	}
-	// Folding may undo the composition, and composition may give what folds.
+	// Folding may undo the composition, and composition may produce characters that fold.
 	s = cases.Fold().String(norm.NFKC.String(s))
 	before := ' '
 	s = strings.Map(func(r rune) rune {
@@ -38,9 +37,9 @@ func Name(s string) string {
 	return norm.NFKC.String(yiddish.Replace(s))
 }
 
-// Word returns the form in which the words of a search are compared: as Name, and without
-// accents, vowel points and apostrophes, and without letters that many people replace
-// because their keyboard lacks them.
+// Word returns the normalized form of a search word. It is like Name, but also removes accents,
+// vowel points and apostrophes, and replaces letters that many keyboards lack with their usual
+// substitutes.
 func Word(s string) string {
 	if ascii(s) {
 		return strings.ReplaceAll(strings.ToLower(s), "'", "")
@@ -58,17 +57,17 @@ func ascii(s string) bool {
 	return true
 }
 
-// sameKey returns the character that stands for all that are written alike, and a negative
-// one for what is not seen.
+// canonicalRune returns the representative of a set of look-alike characters, or a negative value
+// for an invisible one.
 func sameKey(r rune) rune {
 	switch r {
-	case 'ı': // the small letter of the I that English has, where the keyboard is Turkish
+	case 'ı': // lower-case I on a Turkish keyboard
 		return 'i'
 	case 'ș': // Romanian: a comma below, or a cedilla on older keyboards
 		return 'ş'
 	case 'ț':
 		return 'ţ'
-	case 'ک', 'ڪ': // the Persian keyboard has these, the Arabic one those
+	case 'ک', 'ڪ': // map the Persian keyboard's letters to the Arabic keyboard's
 		return 'ك'
 	case 'ی', 'ى':
 		return 'ي'
@@ -90,8 +89,8 @@ func sameKey(r rune) rune {
 	return r
 }
 
-// digit returns the value of a decimal digit of any script. Unicode has those of a script in
-// a row, from zero on.
+// digit returns the value of a decimal digit of any script. Unicode encodes each script's digits
+// consecutively, starting at zero.
 func digit(r rune) rune {
 	before := rune(0)
 	for unicode.Is(unicode.Nd, r-before-1) {
@@ -100,11 +99,11 @@ func digit(r rune) rune {
 	return before % 10
 }
 
-// yiddish replaces what is one character on some keyboards and two on others.
+// yiddish replaces ligatures that are one character on some keyboards and two on others.
 var yiddish = strings.NewReplacer("װ", "וו", "ױ", "וי", "ײ", "יי")
 
-// bare removes the accents and points that many people leave out. The vowels of Indic
-// scripts are marks too, but no accents.
+// stripAccent removes the accents and points that many people omit. The vowels of Indic scripts are
+// marks too, but not accents.
 func bare(r rune) rune {
 	switch {
 	case r == '\'':
@@ -115,6 +114,6 @@ func bare(r rune) rune {
 	return r
 }
 
-// replaced has the letters without a removable accent that have another common spelling.
+// replaced maps letters without a removable accent to their common alternative spellings.
 var replaced = strings.NewReplacer("æ", "ae", "œ", "oe", "ø", "o", "đ", "d", "ð", "d", "þ", "th", "ł", "l", "ħ", "h", "ŧ", "t", "ə", "e",
 	"ٱ", "ا", "ة", "ه", "ۃ", "ه", "ے", "ي", "ھ", "ه", "ґ", "г")

@@ -2,8 +2,8 @@ package text
 
 import "strings"
 
-// Keywords finds which of some keywords occur in texts, in any spelling that Word takes for the same.
-// The zero Keywords has none.
+// Keywords finds which of a set of keywords occur in texts, in any spelling that Word treats as
+// equal. The zero value is empty.
 type Keywords struct{ all []keyword }
 
 type keyword struct {
@@ -11,7 +11,8 @@ type keyword struct {
 	whole         bool
 }
 
-// Add adds a keyword. A whole word is found as by Phrases, any other also inside words.
+// Add adds a keyword. If whole is set, it matches as in Phrases; otherwise it also matches inside
+// words.
 func (k *Keywords) Add(given string, whole bool) {
 	if !whole {
 		if sought := collapsed(given); sought != "" {

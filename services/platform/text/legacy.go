@@ -66,16 +66,16 @@ func FormerNames(s string) []string {
 	return names
 }
 
-// formerName bounds the names that the first release looks for.
+// formerName is the maximum length of a name that the first release finds.
 const formerName = 32
 
 func formerNameRune(r rune) bool {
 	return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '_'
 }
 
-// Spellings returns the forms under which posts with a hashtag may be listed: FoldTag's
-// first, then those that the first release has for the tag as it is typed, and for its
-// other common spellings. It returns nil for what is no hashtag.
+// Spellings returns the forms under which posts with a hashtag may be indexed: first the result of
+// FoldTag, then the first release's forms of the tag as typed and of its other common spellings. It
+// returns nil for an invalid hashtag.
 func Spellings(tag string) []string {
 	folded := FoldTag(tag)
 	if folded == "" {
@@ -92,7 +92,7 @@ func Spellings(tag string) []string {
 	return all
 }
 
-// dotless returns a word as Turkish writes it if it has letters that English lacks.
+// dotless returns the Turkish spelling of a word, with a dotless i, if it has non-ASCII letters.
 func dotless(s string) string {
 	if ascii(s) {
 		return s
@@ -102,7 +102,7 @@ func dotless(s string) string {
 
 var persian = strings.NewReplacer("ك", "ک", "ي", "ی")
 
-// finalSigma returns a word with the sigma that Greek has at the end.
+// finalSigma returns a word with a trailing sigma changed to the Greek final form.
 func finalSigma(s string) string {
 	if rest, ok := strings.CutSuffix(s, "σ"); ok {
 		return rest + "ς"

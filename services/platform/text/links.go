@@ -11,14 +11,14 @@ import (
 	"mvdan.cc/xurls/v2"
 )
 
-// link is a part of a text, in bytes, in which an @ or # has a meaning of its own: a link
-// or, without a url, an address that is not of the web.
+// link is a byte range of a text in which @ and # do not start mentions or hashtags: a web link or,
+// if url is empty, another kind of address.
 type link struct {
 	start, end int
 	url        string
 }
 
-// address finds what begins with a scheme.
+// address matches URLs that begin with a scheme.
 var address = sync.OnceValue(func() *regexp.Regexp {
 	found, err := xurls.StrictMatchingScheme(`[a-z][a-z0-9+]*://`)
 	if err != nil {
@@ -32,7 +32,7 @@ func links(s string, limit int) []link {
 	var all []link
 	for at := 0; at < len(s) && len(all) < limit; {
 		end := at + stretch(s[at:])
-		// Most words have no sign of a link, and cost no more than this.
+		// Fast path: most words cannot contain a link.
 		if sign := strings.IndexAny(s[at:end], ".:"); sign >= 0 && at+sign < end-1 {
 			all = appendLinks(all, s, at, end, limit)
 		}
@@ -41,8 +41,8 @@ func links(s string, limit int) []link {
 	return all
 }
 
-// stretch returns the length of the beginning of s that one link could fill: up to a space
-// or punctuation that no address has, or to where a text without spaces goes on.
+// candidateLen returns the length of the longest prefix of s that could be one link: up to a space,
+// punctuation that no address contains, or the start of text in a script without spaces.
 func stretch(s string) int {
 	before := ' '
 	for i, r := range s {
@@ -95,8 +95,8 @@ func appendLinks(all []link, s string, at, end, limit int) []link {
 	return all
 }
 
-// bounded returns an address without what follows the name of its host and is no part of it,
-// as in https://a.example's.
+// trimAfterHost removes text that follows an address's host name but is not part of the address, as
+// in https://a.example's.
 func bounded(address string) string {
 	host := strings.Index(address, "://") + len("://")
 	end := len(address)
@@ -109,8 +109,8 @@ func bounded(address string) string {
 	return address
 }
 
-// unquoted returns an address without the signs at its end that close what signs before it
-// open: quotation marks, and emphasis as in _https://a.example_.
+// unquoted removes trailing characters from an address that close punctuation before it: quotation
+// marks, and emphasis as in _https://a.example_.
 func unquoted(before, address string) string {
 	address = strings.TrimRight(address, "’")
 	if r, _ := utf8.DecodeLastRuneInString(before); r == '_' || r == '~' {
@@ -119,7 +119,7 @@ func unquoted(before, address string) string {
 	return address
 }
 
-// webURL returns a link with its scheme in lower case, or "" if it is not one of the web.
+// webURL returns a link with its scheme in lower case, or "" if it is not an HTTP or HTTPS link.
 func webURL(s string) string {
 	scheme, rest, _ := strings.Cut(s, "://")
 	scheme = strings.ToLower(scheme)
@@ -130,8 +130,8 @@ func webURL(s string) string {
 	return scheme + "://" + rest
 }
 
-// unschemed finds the first address without a scheme that begins between two offsets: of a
-// page, an e-mail, or an account elsewhere. It goes on to end at most.
+// findSchemeless finds the first address without a scheme that begins between at and until: a web
+// page, an email address or a remote account. The address extends at most to end.
 func unschemed(s string, at, until, end int) (link, bool) {
 	low := at
 	for at < until {
@@ -163,7 +163,7 @@ func unschemed(s string, at, until, end int) (link, bool) {
 		if r, _ := utf8.DecodeLastRuneInString(s[:from]); from > 0 && strings.ContainsRune(`#＃$/\_`, r) {
 			continue
 		}
-		to := hostEnd // unless a port, path, query or fragment follows, not just any sign
+		to := hostEnd // extended only if a port, path, query or fragment follows
 		if to < end && strings.IndexByte("/?#:", s[to]) >= 0 {
 			to = end
 		}
@@ -178,18 +178,17 @@ func unschemed(s string, at, until, end int) (link, bool) {
 
 func hostRune(r rune) bool { return r == '-' || spaced(r) || unspaced(r) }
 
-// maxAccount bounds, in bytes, what is looked at before the name of a host.
+// maxAccount is the maximum number of bytes examined before a host name.
 const maxAccount = 128
 
-// accountRune reports whether a character can be in the address of an account, before the
-// name of its host.
+// accountRune reports whether a character can occur in an account's address, before the host name.
 func accountRune(r rune) bool { return spaced(r) || strings.ContainsRune("@＠_.+-", r) }
 
-// files are top-level domains that are the ends of file names as well.
+// fileExtensions are top-level domains that are also file name extensions.
 var files = []string{"md", "mov", "ps", "py", "rs", "sh", "so", "zip"}
 
-// isHost reports whether a name without a scheme is meant as that of a host. It may also be
-// a number, a file, or the end of a sentence without a space before the next.
+// isHost reports whether a name without a scheme is meant as a host name. It could also be a
+// number, a file name, or two sentences with no space between them.
 func isHost(name, after string) bool {
 	dot := strings.LastIndexByte(name, '.')
 	if dot <= 0 {

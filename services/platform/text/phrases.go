@@ -6,10 +6,10 @@ import (
 )
 
 // Phrases finds words, sequences of words and addresses in texts, as whole words and in any
-// spelling that Word takes for the same. The zero Phrases finds nothing.
+// spelling that Word treats as equal. The zero Phrases finds nothing.
 type Phrases struct{ spaced []string }
 
-// NewPhrases prepares phrases. Of an address, the scheme and www do not count.
+// NewPhrases prepares phrases. The scheme and www of an address are ignored.
 func NewPhrases(phrases []string) (p Phrases) {
 	for _, phrase := range phrases {
 		phrase = strings.ToLower(strings.TrimSpace(phrase))
@@ -23,10 +23,10 @@ func NewPhrases(phrases []string) (p Phrases) {
 	return p
 }
 
-// Len returns the number of phrases, without those in which there is nothing to find.
+// Len returns the number of phrases, excluding those with nothing to match.
 func (p Phrases) Len() int { return len(p.spaced) }
 
-// In reports whether one of the texts has one of the phrases.
+// In reports whether any of the texts contains one of the phrases.
 func (p Phrases) In(texts ...string) bool {
 	if p.Len() == 0 {
 		return false
@@ -42,11 +42,11 @@ func (p Phrases) In(texts ...string) bool {
 	return false
 }
 
-// apostrophes end a word here: whoever looks for Ada also means Ada's.
+// apostrophes end a word here, so that Ada also matches Ada's.
 var apostrophes = strings.NewReplacer("'", " ", "’", " ")
 
-// tokens returns a text with one space around each word. A sign is a word, and so is each letter of
-// a script that is written without spaces.
+// tokens returns a text with one space around each word. A symbol counts as a word, and so does
+// each letter of a script that is written without spaces.
 func tokens(s string) string {
 	var b strings.Builder
 	within := false

@@ -8,13 +8,12 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// usernames is UsernameCaseMapped (RFC 8265) without the rule for names that are written
-// from right to left, of which there are none. Here it would refuse digits at the beginning.
+// usernames is UsernameCaseMapped (RFC 8265) without the rule for right-to-left names. There are no
+// such names here, and the rule would reject a leading digit.
 var usernames = precis.NewIdentifier(precis.FoldWidth, precis.LowerCase(), precis.Norm(norm.NFC))
 
-// Username returns the form in which usernames are compared: that of UsernameCaseMapped
-// (RFC 8265), without what cannot be seen around the name. What the profile refuses stays
-// as it is.
+// Username returns the form in which usernames are compared: UsernameCaseMapped (RFC 8265), without
+// invisible characters around the name. Input that the profile rejects is left unchanged.
 func Username(typed string) string {
 	typed = strings.TrimFunc(typed, unseen)
 	if ascii(typed) {
@@ -26,9 +25,9 @@ func Username(typed string) string {
 	return typed
 }
 
-// Password returns the form in which a password is hashed: that of OpaqueString (RFC 8265).
-// Unlike the profile it accepts any text, because phones put joiners into emoji, and leaves
-// out what cannot be seen, because not all phones do.
+// Password returns the form in which a password is hashed: OpaqueString (RFC 8265). Unlike that
+// profile, it accepts any text, because phones put joiners into emoji, and removes invisible
+// characters, because not all phones do.
 func Password(typed string) string {
 	if ascii(typed) {
 		return typed
@@ -44,7 +43,7 @@ func Password(typed string) string {
 	}, typed))
 }
 
-// Lines returns a text whose lines end as on the web, wherever it was written.
+// Lines normalizes the line endings of a text to \n.
 func Lines(s string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
 }

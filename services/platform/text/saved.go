@@ -10,11 +10,11 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Saved returns a file as UTF-8 without a byte order mark: editors, shells and spreadsheets
-// of some systems save it with a mark, or as UTF-16. What is not valid stays as it is.
+// ToUTF8 returns a file as UTF-8 without a byte order mark. On some systems, editors, shells and
+// spreadsheets save files with a mark, or as UTF-16. Invalid input is left unchanged.
 func Saved(file io.Reader) io.Reader {
 	in := bufio.NewReader(file)
-	begin, _ := in.Peek(2) // a read error comes again
+	begin, _ := in.Peek(2) // a read error recurs on the next read
 	decoder := unicode.BOMOverride(encoding.Nop.NewDecoder())
 	if len(begin) == 2 && begin[0] == 0 != (begin[1] == 0) { // UTF-16 without a mark
 		order := unicode.LittleEndian
@@ -26,7 +26,7 @@ func Saved(file io.Reader) io.Reader {
 	return transform.NewReader(in, decoder)
 }
 
-// SavedBytes is Saved for a file that was read whole.
+// BytesToUTF8 is like ToUTF8, for a file that is already in memory.
 func SavedBytes(file []byte) []byte {
 	out, _ := io.ReadAll(Saved(bytes.NewReader(file))) // neither fails
 	return out

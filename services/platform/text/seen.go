@@ -2,8 +2,8 @@ package text
 
 import "unicode"
 
-// Seen reports whether a reader sees anything of a text. Spaces, joiners, marks of
-// direction, selectors and fillers cannot be seen by themselves.
+// Visible reports whether a text contains any visible character. Spaces, joiners, direction marks,
+// selectors and fillers are invisible by themselves.
 func Seen(s string) bool {
 	for _, r := range s {
 		if !unseen(r) {
@@ -13,14 +13,14 @@ func Seen(s string) bool {
 	return false
 }
 
-// unseen reports whether a character leaves no ink: spaces, what Unicode calls default
-// ignorable, and a few that are drawn as nothing.
+// invisible reports whether a character has no visible glyph: spaces, Unicode's default ignorable
+// characters, and a few that render as blank.
 func unseen(r rune) bool {
 	switch r {
-	case '\u2800', // Braille without a dot
-		'\U0001D159',               // a note without a head
-		'\U00016FE4',               // filler of Khitan
-		'\U00013441', '\U00013442': // blanks of hieroglyphs
+	case '\u2800', // blank Braille pattern
+		'\U0001D159',               // null notehead
+		'\U00016FE4',               // Khitan filler
+		'\U00013441', '\U00013442': // hieroglyph blanks
 		return true
 	case '\u0600', '\u0601', '\u0602', '\u0603', '\u0604', '\u0605', '\u06DD', '\u070F', '\u0890', '\u0891', '\u08E2', '\U000110BD', '\U000110CD':
 		return false // signs above or below the digits that follow

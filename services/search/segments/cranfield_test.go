@@ -109,7 +109,7 @@ func (c cranfield) nDCG(search func(query string) []string) float64 {
 	return sum / float64(n)
 }
 
-// outOfTheBox searches with bleve's defaults.
+// bleveDefaults searches with bleve's defaults.
 func (c cranfield) outOfTheBox(t *testing.T) func(string) []string {
 	t.Helper()
 	index, err := bleve.NewMemOnly(bleve.NewIndexMapping())

@@ -13,9 +13,8 @@ import (
 	"grapevine/services/search/text"
 )
 
-// TestAnIndexIsMadeAnewAfterItsFilesWereHarmedUnderIt damages open files, and then makes
-// the index write, merge and search. It must not crash the process, block forever, or
-// fail without leading to a new index.
+// The test damages open files, and then makes the index write, merge and search. The index must not
+// crash the process, block forever, or fail without being rebuilt.
 func TestAnIndexIsMadeAnewAfterItsFilesWereHarmedUnderIt(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -142,7 +141,7 @@ func cut(share float64) func(path string) error {
 	}
 }
 
-// noise changes every byte, in place.
+// corrupt changes every byte, in place.
 func noise(path string) error {
 	data, err := os.ReadFile(path)
 	if err != nil {

@@ -21,11 +21,11 @@ import (
 	"grapevine/services/search/text"
 )
 
-// file is a segment on disk, mapped into memory. It has
-//   - for each key, in their order, its postings and then its entry: the length of the key, the key,
+// file is a memory-mapped segment on disk. It contains
+//   - for each key, in order, its postings and then its entry: the length of the key, the key,
 //     and the number and the length of the postings, with numbers as varints;
 //   - the offset of each entry (4 bytes);
-//   - for each document the offset of the entry of its id (4), and its length in words (4).
+//   - for each document, the offset of the entry of its id (4) and its length in words (4).
 type file struct {
 	label
 	data, entries, documents []byte
@@ -33,29 +33,29 @@ type file struct {
 	holders                  atomic.Int32
 
 	mu      sync.Mutex
-	counted map[*byte]counted // of long lists, by where they begin
+	counted map[*byte]counted // cached counts of long lists, by start address
 }
 
-// label describes a file in the manifest.
+// fileMeta describes a file in the manifest.
 type label struct {
 	Name            string
 	Keys, Documents uint32
 	Checksum        uint32
 }
 
-// counted is how many documents of a list were left when some had been removed.
+// counted is the number of live documents in a list, for a given set of removed documents.
 type counted struct {
 	removed *roaring.Bitmap
 	n       uint32
 }
 
-// Counts are remembered of up to maxCounted lists of at least longList postings.
+// Counts are cached for up to maxCounted lists of at least longList postings.
 const (
 	longList   = 512
 	maxCounted = 256
 )
 
-// verify reads a file, and compares its checksum.
+// verify reads a file and checks its checksum.
 func (l label) verify(dir string) error {
 	f, err := os.Open(filepath.Join(dir, l.Name))
 	if err != nil {
@@ -64,7 +64,7 @@ func (l label) verify(dir string) error {
 	defer f.Close()
 	sum := crc32.NewIEEE()
 	if _, err := io.Copy(sum, f); err != nil {
-		return fmt.Errorf("%w: %w", text.ErrDamaged, err) // rebuilding the index gets past a bad sector
+		return fmt.Errorf("%w: %w", text.ErrDamaged, err) // rebuilding the index recovers from a bad sector
 	}
 	if sum.Sum32() != l.Checksum {
 		return fmt.Errorf("%w: %s fails its checksum", text.ErrDamaged, l.Name)
@@ -72,7 +72,7 @@ func (l label) verify(dir string) error {
 	return nil
 }
 
-// open maps a file, which the caller then holds.
+// open maps a file. The caller holds a reference to it.
 func (l label) open(dir string) (*file, error) {
 	in, err := os.Open(filepath.Join(dir, l.Name))
 	if err != nil {
@@ -96,7 +96,7 @@ func (l label) open(dir string) (*file, error) {
 
 func (f *file) hold(more int32) {
 	if f.holders.Add(more) == 0 {
-		_ = unix.Munmap(f.data) // fails only for what is not mapped
+		_ = unix.Munmap(f.data) // fails only if the memory is not mapped
 	}
 }
 
@@ -120,7 +120,7 @@ func (f *file) entry(i int) ([]byte, list) {
 }
 
 func (f *file) search(key []byte) int {
-	if bytes.Compare(key, f.lastKey) > 0 { // as the id of a new post is
+	if bytes.Compare(key, f.lastKey) > 0 { // the usual case for a new post's id
 		return int(f.Keys)
 	}
 	return sort.Search(int(f.Keys), func(i int) bool { return bytes.Compare(f.key(f.entries[4*i:]), key) >= 0 })
@@ -147,8 +147,8 @@ func (f *file) id(number uint32) string {
 
 func (f *file) length(number uint32) uint32 { return binary.BigEndian.Uint32(f.documents[8*number-4:]) }
 
-// count looks in a long list only for what was removed since it was counted last: the statistics
-// of every search count all public posts.
+// count caches the counts of long lists and examines only the documents removed since the last
+// call, because the statistics of every search count all public posts.
 func (f *file) count(l list, p part) uint32 {
 	if p.removed.IsEmpty() {
 		return l.n
@@ -171,10 +171,10 @@ func (f *file) count(l list, p part) uint32 {
 	return c.n
 }
 
-// merger writes the documents that are left of some parts as one file.
+// merger writes the live documents of some parts to one file.
 type merger struct {
 	parts     []part
-	numbers   [][]uint32 // in the file, by part and number there; 0 if removed
+	numbers   [][]uint32 // new document numbers, by part and old number; 0 if removed
 	documents []byte
 	entries   []byte
 
@@ -198,7 +198,7 @@ func newMerger(parts []part) *merger {
 	return m
 }
 
-// write makes the file in dir. It returns nil if no document is left.
+// write creates the file in dir. It returns nil if no document is left.
 func (m *merger) write(ctx context.Context, dir string) (*file, error) {
 	if len(m.documents) == 0 {
 		return nil, nil
@@ -238,7 +238,7 @@ func (m *merger) writeKey(key []byte, lists []list) {
 				beforeBlock = last
 			}
 			m.block = append(appendUvarint(m.block, number-last), l.occurrences...)
-			// If no document up to the end of the block is removed, the distances in it stay.
+			// If no document up to the end of the block was removed, its deltas are unchanged.
 			if last = number; numbers[l.last] == number+l.last-l.document {
 				m.block = append(m.block, l.skip(blockBytes-len(m.block))...)
 				last = numbers[l.document]

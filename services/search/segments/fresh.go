@@ -10,16 +10,16 @@ import (
 	"grapevine/services/search/text"
 )
 
-// fresh is the segment in memory. It only grows, so a snapshot ignores the documents after its
-// last.
+// memSegment is the segment in memory. It is append-only, so a snapshot ignores the documents added
+// after it.
 type fresh struct {
 	mu        sync.RWMutex
 	documents []document
-	terms     []*growing // by hash, each in the next free place; at most half are taken
-	sorted    []*growing // replaced, and never changed
+	terms     []*growing // hash table with linear probing, at most half full
+	sorted    []*growing // replaced, never modified in place
 	unsorted  []*growing
 	lastID    string // the greatest
-	bytes     int    // about what it would take in a file
+	bytes     int    // approximate size as a file
 }
 
 type document struct {
@@ -27,19 +27,19 @@ type document struct {
 	length uint32
 }
 
-// growing is a key with its postings, as one block.
+// memTerm is a key with its postings, as one block.
 type growing struct {
 	key, block []byte
 	hash       uint64
 	n, last    uint32
-	tail       uint32 // where in block the occurrences of the last posting begin
+	tail       uint32 // offset in block of the last posting's occurrences
 }
 
 func (g *growing) list() list { return list{n: g.n, block: g.block, last: g.last} }
 
 func newFresh() *fresh { return &fresh{terms: make([]*growing, 64)} }
 
-// add gives a document the next number.
+// add adds a document with the next number.
 func (f *fresh) add(d text.Document) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -50,7 +50,7 @@ func (f *fresh) add(d text.Document) {
 	}
 }
 
-// post adds the last document to the lists of a field's terms.
+// addPostings adds the last document to the lists of a field's terms.
 func (f *fresh) post(field text.Field) {
 	number, named := uint32(len(f.documents)), hashOfField(field.Name)
 	for i := range field.Terms {
@@ -70,8 +70,8 @@ func (f *fresh) post(field text.Field) {
 	}
 }
 
-// hashOfField returns what is added to the hash of a term for that of its key. No two fields have
-// the same, so keys with equal hashes and terms are equal.
+// hashOfField returns the value that is added to a term's hash to get the hash of its key. It
+// differs for each field, so keys with equal hashes and terms are equal.
 func hashOfField(name string) (hash uint64) {
 	for i := range len(name) {
 		hash = hash<<8 | uint64(name[i])
@@ -79,7 +79,7 @@ func hashOfField(name string) (hash uint64) {
 	return 0x9e3779b97f4a7c15 * hash
 }
 
-// place returns where a key is in terms, or would be.
+// slot returns the element of terms that holds a key, or where it would be inserted.
 func (f *fresh) place(hash uint64, field, term string) **growing {
 	for at := hash; ; at++ {
 		place := &f.terms[at&uint64(len(f.terms)-1)]
@@ -93,7 +93,7 @@ func (g *growing) is(field, term string) bool {
 	return len(g.key) == len(field)+1+len(term) && string(g.key[len(field)+1:]) == term
 }
 
-// begin adds a key without postings.
+// addKey adds a key without postings.
 func (f *fresh) begin(hash uint64, field, term string) *growing {
 	if full := f.terms; 2*(len(f.sorted)+len(f.unsorted)) >= len(full) {
 		f.terms = make([]*growing, 4*len(full))
@@ -119,7 +119,7 @@ func (f *fresh) size() int {
 func (f *fresh) find(key []byte) list {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	if key[0] == idField[0] && string(key[len(idField)+1:]) > f.lastID { // as that of a new post is
+	if key[0] == idField[0] && string(key[len(idField)+1:]) > f.lastID { // the usual case for a new post's id
 		return list{}
 	}
 	field, term, _ := strings.Cut(string(key), "\x00")
@@ -144,7 +144,7 @@ func (f *fresh) from(key []byte) keys {
 	}
 }
 
-// inOrder returns the terms by their keys. It sorts those that are new since the last call.
+// inOrder returns the terms in key order. It sorts only those added since the last call.
 func (f *fresh) inOrder() []*growing {
 	f.mu.Lock()
 	defer f.mu.Unlock()

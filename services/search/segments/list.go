@@ -7,24 +7,24 @@ import (
 	"github.com/RoaringBitmap/roaring/v2"
 )
 
-// A posting is the distance from the document of the previous one, and a number n, both as
-// varints. If n is odd, n/2 bytes of positions follow, as varints too. Otherwise the term occurs
-// n/2 times. In a file, postings are in blocks, which a search can skip: each begins with the
-// distance to its last document, and its length.
+// A posting is the delta from the previous posting's document, and a number n, both as varints. If
+// n is odd, n/2 bytes of positions follow, also as varints. Otherwise the term occurs n/2 times. In
+// a file, postings are grouped into blocks that a search can skip: each begins with the delta to
+// its last document, and its length.
 
-// blockBytes is the length from which a block is full.
+// blockBytes is the length at which a block is full.
 const blockBytes = 256
 
 // list reads the postings of a term in a segment. Documents are numbered from 1.
 type list struct {
-	n           uint32 // postings in all
-	block, rest []byte // what is left of the current block, and the others
+	n           uint32 // total number of postings
+	block, rest []byte // the remainder of the current block, and the following blocks
 	last        uint32 // the last document of the current block
 	document    uint32 // of the current posting
 	occurrences []byte // its n and positions
 }
 
-// seek moves to the first posting of a document from one on, and reports whether there is any.
+// seek moves to the first posting at or after a document, and reports whether there is one.
 func (l *list) seek(document uint32) bool {
 	for l.last < document {
 		if len(l.rest) == 0 {
@@ -45,8 +45,8 @@ func (l *list) seek(document uint32) bool {
 
 func (l *list) next() bool { return l.seek(l.document + 1) }
 
-// skip passes over postings of the current block, and returns them: about as many bytes as wanted,
-// or all if less than a full block would be left.
+// skip skips postings in the current block, and returns them: about wanted bytes, or all of them if
+// less than a full block would remain.
 func (l *list) skip(wanted int) (skipped []byte) {
 	document, rest := l.document, l.block
 	if len(rest) < wanted+blockBytes {
@@ -61,7 +61,8 @@ func (l *list) skip(wanted int) (skipped []byte) {
 	return skipped
 }
 
-// positions returns how often the term occurs in the current document, and appends where.
+// positions returns how often the term occurs in the current document, and appends its positions to
+// at.
 func (l *list) positions(at []uint32) (int, []uint32) {
 	n, b := uvarint(l.occurrences)
 	if n%2 == 0 {
@@ -74,7 +75,7 @@ func (l *list) positions(at []uint32) (int, []uint32) {
 	return len(at), at
 }
 
-// among returns how many documents of an unread list are in a set.
+// countIn returns how many documents of an unread list are in a set.
 func among(l list, set *roaring.Bitmap) (n uint32) {
 	for each := set.Iterator(); each.HasNext() && l.seek(each.PeekNext()); {
 		if each.AdvanceIfNeeded(l.document); each.HasNext() && each.PeekNext() == l.document {
@@ -85,7 +86,7 @@ func among(l list, set *roaring.Bitmap) (n uint32) {
 	return n
 }
 
-// addOccurrence adds one to the last posting of a block, whose n is at an offset.
+// addOccurrence adds an occurrence to the last posting of a block, whose n is at offset.
 func addOccurrence(block []byte, offset int, positions bool, at uint32) []byte {
 	n, rest := uvarint(block[offset:])
 	end := len(block) - len(rest)
@@ -102,7 +103,7 @@ func addOccurrence(block []byte, offset int, positions bool, at uint32) []byte {
 
 func appendUvarint[N int | uint32](b []byte, n N) []byte { return binary.AppendUvarint(b, uint64(n)) }
 
-// uvarint panics over damaged bytes, as all that reads a segment does: see guard.
+// uvarint panics on damaged data, like all code that reads a segment: see guard.
 func uvarint(b []byte) (n uint32, rest []byte) {
 	for i := 0; ; i++ {
 		if n |= uint32(b[i]&0x7f) << (7 * i); b[i] < 0x80 {

@@ -19,21 +19,21 @@ import (
 )
 
 const (
-	// A file is merged when the smaller ones together are growth times its size, so a document
-	// is written once for each time that the index grows by that much.
+	// A file is merged when the smaller ones total growth times its size, so a document is
+	// rewritten once each time the index grows by that factor.
 	growth = 3
-	// tinyFile is the size below which a file is merged at every occasion.
+	// tinyFile is the size below which a file is included in every merge.
 	tinyFile = 16 << 10
-	// maxFile bounds the size of what is merged, and so its time and memory.
+	// maxFile is the maximum size of a merge, which limits its time and memory.
 	maxFile = 128 << 20
 )
 
-// gathering is how long documents stay in memory, so that few large files are written and
-// merged instead of many small ones. Tests shorten it.
+// flushDelay is how long documents stay in memory, so that a few large files are written and merged
+// instead of many small ones. Tests shorten it.
 var gathering = 5 * time.Second
 
-// manifest is the durable state of an index. Its file has a checksum (4 bytes), and then JSON.
-// Another format of it, or of segments, gets another name.
+// manifest is the durable state of an index. Its file has a checksum (4 bytes), followed by JSON. A
+// change to its format or to that of segments requires a new file name.
 type manifest struct {
 	Files []listed
 	Notes map[string][]byte
@@ -105,8 +105,8 @@ func (x *Index) save() error {
 	return x.tidy()
 }
 
-// seal ends the segment in memory. It returns the snapshot up to there, held, and the number of
-// its batches that wait to be durable.
+// seal closes the segment in memory. It returns a reference to the snapshot up to that point, and
+// the number of its batches that are not yet durable.
 func (x *Index) seal() (s snapshot, batches int, err error) {
 	x.applying.Lock()
 	defer x.applying.Unlock()
@@ -124,7 +124,7 @@ func (x *Index) write(s snapshot) (m *merger, merged *file, err error) {
 	parts := worthMerging(s.parts)
 	for _, p := range parts {
 		if f, ok := p.segment.(*file); ok {
-			if err := f.verify(x.dir); err != nil { // or damage would get a valid checksum
+			if err := f.verify(x.dir); err != nil { // otherwise damaged data would get a valid checksum
 				return nil, nil, err
 			}
 		}
@@ -157,8 +157,8 @@ func worthMerging(all []part) (parts []part) {
 	return parts
 }
 
-// after returns s with a file, which may be nil, in the place of what was merged into it. What
-// has been removed since the merge began is removed from the file.
+// afterMerge returns s with the merged parts replaced by a file, which may be nil. Documents
+// removed since the merge began are also removed from the file.
 func (s snapshot) after(m *merger, merged *file) snapshot {
 	next, removed := snapshot{notes: s.notes}, roaring.New()
 	if merged != nil {
@@ -232,7 +232,7 @@ func (x *Index) load() (err error) {
 	return x.tidy()
 }
 
-// tidy removes the files that were merged, or left by a crash.
+// removeUnused removes the files that were merged, or left by a crash.
 func (x *Index) tidy() error {
 	keep := []string{manifestName}
 	for _, p := range x.now.parts {

@@ -1,6 +1,6 @@
-// Package segments stores a text index on disk. New documents gather in a segment in memory,
-// which is written out every few seconds, together with the smallest files. Files never change;
-// a manifest lists them, and what has been removed from each.
+// Package segments stores a text index on disk. New documents accumulate in a segment in memory,
+// which is merged with the smallest files and written out every few seconds. Files are immutable; a
+// manifest lists them and the documents removed from each.
 package segments
 
 import (
@@ -20,24 +20,24 @@ import (
 	"grapevine/services/search/text"
 )
 
-// maxFresh is the size of the segment in memory from which Apply waits for it to be saved.
+// maxMemSegment is the size of the segment in memory at which Apply waits for it to be saved.
 const maxFresh = 1 << 20
 
 var errClosed = errors.New("segments: the index is closed")
 
-// Index is a text.Engine in a directory of its own.
+// Index is a text.Engine that is stored in its own directory.
 type Index struct {
 	dir     string
 	log     *slog.Logger
 	changed chan struct{}   // there is something to save
-	ctx     context.Context // ends with Close
+	ctx     context.Context // cancelled by Close
 	cancel  context.CancelFunc
 	saver   sync.WaitGroup
 
-	saving sync.Mutex // held while files are written or removed, and taken first
+	saving sync.Mutex // held while files are written or removed; acquired first
 
 	applying sync.Mutex // held while the next snapshot is made
-	durable  []func()   // of the batches that are not saved
+	durable  []func()   // callbacks of unsaved batches
 
 	mu     sync.Mutex
 	now    snapshot // changed with applying and mu held
@@ -80,7 +80,7 @@ func guard(err *error) func() {
 
 func freshPart() part { return part{segment: newFresh(), removed: roaring.New()} }
 
-// held returns the current snapshot, which the caller must let go.
+// acquire returns the current snapshot, which the caller must release.
 func (x *Index) held() (snapshot, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -129,7 +129,7 @@ func (x *Index) Apply(b text.Batch) error {
 		return nil
 	})
 	if err != nil {
-		x.set(snapshot{}, err) // the fresh segment may have a part of the batch
+		x.set(snapshot{}, err) // the segment in memory may contain part of the batch
 		return err
 	}
 	if b.Durable != nil {
@@ -188,8 +188,8 @@ func (s snapshot) with(b text.Batch) snapshot {
 	return next
 }
 
-// Empty implements text.Engine. It keeps the directory, which may be a mount point, or lie in one
-// that the node may not write to.
+// Empty implements text.Engine. It keeps the directory, which may be a mount point or have a parent
+// that the node cannot write to.
 func (x *Index) Empty() error {
 	x.saving.Lock()
 	defer x.saving.Unlock()
@@ -203,7 +203,7 @@ func (x *Index) Empty() error {
 	return nil
 }
 
-// Close implements text.Engine. What was not durable yet is lost.
+// Close implements text.Engine. Batches that were not yet durable are lost.
 func (x *Index) Close() error {
 	x.cancel()
 	x.saver.Wait()

@@ -67,8 +67,8 @@ func TestTheDiskAndTheMemoryAnswerAlike(t *testing.T) {
 	}
 }
 
-// Hidden posts change how files are merged, and with that which removed posts they still
-// have.
+// Hidden posts affect how files are merged, and therefore which removed posts the files still
+// contain.
 func TestPostsForFollowersChangeNothingForOthersOnDisk(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(3, 4))
@@ -319,7 +319,7 @@ func BenchmarkSearch(b *testing.B) {
 	}
 }
 
-// postingsOf describes all that a snapshot has of the words that begin with a prefix.
+// postingsOf describes a snapshot's postings for all words with a prefix.
 func postingsOf(s text.Snapshot, prefix string) (all []string) {
 	_ = s.Terms("w", prefix, func(term string, _ uint64) bool {
 		list, _ := s.Postings("w", term)

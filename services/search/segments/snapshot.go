@@ -17,7 +17,7 @@ func appendKey(b []byte, field, term string) []byte {
 	return append(append(append(b, field...), 0), term...)
 }
 
-// segment is some documents and their postings: a file, or those that are fresh.
+// segment is a set of documents and their postings, in a file or in memory.
 type segment interface {
 	find(key []byte) list
 	from(key []byte) keys
@@ -26,14 +26,14 @@ type segment interface {
 	// count returns how many documents of an unread list belong to a part.
 	count(list, part) uint32
 	size() int
-	// hold changes the number of those who read the segment. It is closed when none is left.
+	// hold adjusts the segment's reference count. The segment is closed when it reaches zero.
 	hold(more int32)
 }
 
 // keys returns the next key with its postings, and nil at the end.
 type keys func() ([]byte, list)
 
-// part is the first n documents of a segment, without some. It never changes.
+// part is the first n documents of a segment, minus the removed ones. It is immutable.
 type part struct {
 	segment
 	n       uint32
@@ -52,7 +52,7 @@ func (p part) seek(l *list, number uint32) bool {
 	return false
 }
 
-// eachKey visits the keys with a prefix in their order, each with its postings in all parts.
+// eachKey visits the keys with a prefix in order, each with its postings in all parts.
 func eachKey(parts []part, prefix []byte, visit func(key []byte, lists []list) bool) {
 	type cursor struct {
 		next keys
@@ -88,9 +88,9 @@ func eachKey(parts []part, prefix []byte, visit func(key []byte, lists []list) b
 	}
 }
 
-// snapshot is a text.Snapshot. The upper half of a document's number is the place of its part.
+// snapshot is a text.Snapshot. The upper half of a document's number is the index of its part.
 type snapshot struct {
-	parts []part // the last takes new documents
+	parts []part // the last one receives new documents
 	notes map[string][]byte
 }
 
@@ -150,12 +150,12 @@ func (s snapshot) Postings(field, term string) (text.Postings, error) {
 
 type postings struct {
 	parts []part
-	lists []placed // those that are not read to their end
+	lists []placed // those that are not yet exhausted
 	n     uint64
 	now   text.Posting
 }
 
-// placed is a list with the place of its part.
+// partList is a list with the index of its part.
 type placed struct {
 	list
 	place uint64

@@ -1,11 +1,10 @@
 package text
 
-// Posts for followers are kept apart from public ones and from those of every other
-// author: their fields have names of their own, and their terms begin with the author's
-// id. So a search reads nothing of a post that its viewer may not see: no posting, no
-// word to expand a prefix to, no count.
+// Followers-only posts are indexed separately from public posts and from those of other authors:
+// their fields have different names, and their terms begin with the author's id. So a search reads
+// nothing from a post that its viewer may not see: no posting, no prefix expansion and no count.
 
-// confined begins the names of the fields of posts for followers.
+// followersPrefix is the prefix of the field names of followers-only posts.
 const confined = "f"
 
 func confine(fields []Field, author string) {
@@ -18,8 +17,8 @@ func confine(fields []Field, author string) {
 	}
 }
 
-// distinct is the number of characters at the end of an id that are random. They suffice to
-// tell authors apart, and let most lookups of authors without such posts end early.
+// authorSuffixLen is the number of random characters at the end of an id. They suffice to
+// distinguish authors, and let most lookups of authors without such posts end early.
 const distinct = 13
 
 func confinedTerm(author, field, term string) string {
@@ -29,8 +28,8 @@ func confinedTerm(author, field, term string) string {
 	return author[max(0, len(author)-distinct):] + "\x00" + term
 }
 
-// forFollowers is the part of an index that has the posts of one author for followers. It
-// is searched like the public part.
+// forFollowers is the part of an index that holds one author's followers-only posts. It is searched
+// like the public part.
 type forFollowers struct {
 	Snapshot
 	author string

@@ -21,8 +21,8 @@ const (
 	fieldListed    = "g"  // of public posts: hashtags, each with the partition
 	fieldPartition = "p"  // of all
 	fieldName      = "ux" // of users: the name
-	fieldNameBegin = "ub" // of users: beginnings of the name and of its parts
-	fieldShown     = "ud" // of users: beginnings of words of the display name
+	fieldNameBegin = "ub" // of users: prefixes of the name and of its parts
+	fieldShown     = "ud" // of users: prefixes of the words of the display name
 )
 
 // Post holds the indexed data of a post.
@@ -30,7 +30,7 @@ type Post struct {
 	ID, Author, Text string
 	More             []string // its content warning, descriptions of media and poll options
 	Tags             []string // folded
-	Public           bool     // or for the author and the followers
+	Public           bool     // otherwise visible only to the author and followers
 	Partition        uint16
 }
 
@@ -40,20 +40,20 @@ type User struct {
 	Partition             uint16
 }
 
-// Analyzer makes documents in memory that it uses again. The zero Analyzer is ready.
+// Analyzer builds documents in reusable buffers. The zero Analyzer is ready to use.
 type Analyzer struct {
 	words  []word
 	fields []Field
 	terms  []Term
 }
 
-// Reset makes the documents so far invalid.
+// Reset invalidates all documents built so far.
 func (a *Analyzer) Reset() { a.fields, a.terms = a.fields[:0], a.terms[:0] }
 
-// maxRoom bounds the elements of each kind that an Analyzer keeps for later documents.
+// maxBuffer is the maximum number of elements of each kind that an Analyzer keeps for reuse.
 const maxRoom = 1 << 15
 
-// take returns an empty slice for n elements from the unused part of room.
+// take returns an empty slice with capacity for n elements from the unused part of buf.
 func take[T any](room *[]T, n int) []T {
 	if cap(*room)-len(*room) < n {
 		*room = make([]T, 0, max(n, min(2*cap(*room), maxRoom)))
@@ -63,10 +63,10 @@ func take[T any](room *[]T, n int) []T {
 	return (*room)[at : at : at+n]
 }
 
-// only returns the terms of a field that has one.
+// singleTerm returns the terms of a field that has only one.
 func (a *Analyzer) only(text string) []Term { return append(take(&a.terms, 1), newTerm(text, 0)) }
 
-// once returns the terms of a field in which each of some texts counts once.
+// uniqueTerms returns one term for each distinct text.
 func once(texts ...string) (terms []Term) {
 	texts = slices.Clone(texts)
 	slices.Sort(texts)
@@ -126,7 +126,7 @@ func (a *Analyzer) Post(p Post) Document {
 	return d
 }
 
-// maxBegin bounds the length of the indexed prefixes of a name, in characters.
+// maxPrefix is the maximum length of the indexed prefixes of a name, in characters.
 const maxBegin = 20
 
 // Document returns the document of a user.
@@ -165,7 +165,7 @@ func beginnings(s string) []string {
 	return out
 }
 
-// beginning truncates typed text to the length of indexed prefixes.
+// truncatePrefix truncates typed text to the length of indexed prefixes.
 func beginning(s string) string {
 	if utf8.RuneCountInString(s) <= maxBegin {
 		return s
@@ -173,7 +173,7 @@ func beginning(s string) string {
 	return string([]rune(s)[:maxBegin])
 }
 
-// roughly rounds a length down by less than an eighth, to keep the number of terms small.
+// roundLength rounds a length down by less than an eighth, to keep the number of terms small.
 func roughly(n int) int {
 	if n < 16 {
 		return n

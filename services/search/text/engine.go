@@ -16,8 +16,8 @@ var ErrDamaged = errors.New("text: the index is damaged")
 
 // Engine stores documents by their terms. It is safe for concurrent use.
 type Engine interface {
-	// Apply makes a batch visible atomically. It becomes durable later, and never before
-	// the batches that were applied earlier. It keeps no slice of its documents.
+	// Apply makes a batch visible atomically. It becomes durable later, and never before the
+	// batches that were applied earlier. It does not retain the slices in its documents.
 	Apply(Batch) error
 	// View calls read with a consistent snapshot of the index.
 	View(read func(Snapshot) error) error
@@ -43,8 +43,8 @@ type Document struct {
 	Fields []Field
 }
 
-// Field holds the terms of one aspect of a document, as often as they occur and in that order. A field
-// has positions in all documents or in none.
+// Field holds the terms of one aspect of a document, in order and with repetitions. A field has
+// positions in all documents or in none.
 type Field struct {
 	Name      string // of at most eight bytes
 	Positions bool
@@ -60,8 +60,8 @@ type Term struct {
 
 func newTerm(text string, at uint32) Term { return Term{text, Hash(text), at} }
 
-// Hash returns the hash of a term's text in this process. A word is looked up in several tables,
-// and hashed once.
+// Hash returns the hash of a term's text, which is valid only in this process. A word is hashed
+// once and looked up in several tables.
 func Hash(text string) uint64 { return maphash.String(seed, text) }
 
 var seed = maphash.MakeSeed()
@@ -74,9 +74,9 @@ type Snapshot interface {
 	Has(field, term string) (bool, error)
 	// Postings returns the documents that contain a term.
 	Postings(field, term string) (Postings, error)
-	// Terms visits the terms of a field that begin with prefix, ascending, until visit
-	// returns false. In a field with positions, documents is the number of documents that
-	// have the term or had it before they were removed. In others it may be anything.
+	// Terms visits the terms of a field that begin with prefix, ascending, until visit returns
+	// false. In a field with positions, documents is the number of documents that have the term,
+	// possibly including removed ones. In other fields it is unspecified.
 	Terms(field, prefix string, visit func(term string, documents uint64) bool) error
 	// ID returns the id of a document.
 	ID(number uint64) (string, error)

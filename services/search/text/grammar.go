@@ -13,7 +13,7 @@ import (
 // Limits of a query.
 const (
 	MaxQuery   = 500          // characters
-	maxWritten = 4 * MaxQuery // as Written gives it
+	maxWritten = 4 * MaxQuery // in the form returned by Canonical
 	maxLeafs   = 64           // words, phrases, tags etc.
 	maxWide    = 8            // leafs with * or ~
 	maxDepth   = 8            // nested parentheses
@@ -24,8 +24,8 @@ type kind uint8
 
 const (
 	wordLeaf   kind = iota // a word, in any of its forms
-	phraseLeaf             // words one after another, as written
-	prefixLeaf             // any word with this beginning
+	phraseLeaf             // consecutive words, exactly as written
+	prefixLeaf             // any word with this prefix
 	fuzzyLeaf              // any word with a similar spelling
 	tagLeaf                // a hashtag
 )
@@ -33,16 +33,16 @@ const (
 // leaf is an elementary part of a query: a word, a phrase, a tag etc.
 type leaf struct {
 	kind     kind
-	typed    string   // without what only gives it its kind
+	typed    string   // without the syntax that marks its kind
 	words    []word   // one, except for a phrase
-	compound string   // the words of a phrase as one, if people write them so
+	compound string   // the words of a phrase joined, if they are also written as one word
 	stems    []string // of a word, in each relevant language
 	tag      string
-	edits    int // greatest edit distance of a fuzzy word
+	edits    int // maximum edit distance of a fuzzy word
 }
 
-// node is a query or a part of it. It matches its leaf, or else at least min of kids and
-// none of not. One without leaf and kids only says what is not to be found.
+// node is a query or a part of it. It matches its leaf, or else at least min of kids and none of
+// not. A node with neither leaf nor kids only excludes documents.
 type node struct {
 	leaf *leaf
 	min  int
@@ -60,8 +60,8 @@ func malformed(format string, args ...any) error {
 //	all    = { [ "AND" | "+" | "NOT" | "-" ] clause }
 //	clause = "(" query ")" | '"' words '"' | word [ "*" | "~" [ "1" | "2" ] ] | "#" tag
 //
-// People write to people, not to parsers: what has no place in this grammar, such as half
-// of a pair or an operator without something to work on, is text.
+// The parser is lenient: anything that does not fit this grammar, such as an unmatched quote or
+// parenthesis or an operator without an operand, is treated as text.
 type parser struct {
 	rest  string
 	leafs []*leaf // in the order of the query
@@ -83,8 +83,8 @@ func parse(q string) (*node, []*leaf, error) {
 
 const quotes = `"“”„`
 
-// paired replaces quotes and parentheses that are not one of a pair, or too deep in
-// others. A quote within or after a word, as in 12" or צה"ל, opens no phrase.
+// replaceUnpaired replaces quotes and parentheses that are unmatched or nested too deeply. A quote
+// within or after a word, as in 12" or צה"ל, does not open a phrase.
 func paired(q string) string {
 	rs := []rune(q)
 	var open []int
@@ -94,7 +94,7 @@ func paired(q string) string {
 		case strings.ContainsRune(quotes, r):
 			end := slices.IndexFunc(rs[i+1:], func(r rune) bool { return strings.ContainsRune(`"“”`, r) })
 			if end < 0 || letter(before) {
-				rs[i] = '״' // no operator, and part of a Hebrew word
+				rs[i] = '״' // not an operator, but part of a Hebrew word
 				break
 			}
 			i += end + 1
@@ -123,8 +123,8 @@ func (p *parser) peek() rune {
 	return r
 }
 
-// operator returns what follows an operator that is a separate word with something after
-// it, and whether one is next.
+// operator reports whether the next word is the given operator and has something after it, and
+// returns that remainder.
 func (p *parser) operator(word string) (after string, is bool) {
 	p.peek()
 	after, is = strings.CutPrefix(p.rest, word)
@@ -144,7 +144,7 @@ func (p *parser) keyword(word string) bool {
 	return is
 }
 
-// sign consumes a sign before something that it can belong to.
+// sign consumes the sign c if it directly precedes an operand.
 func (p *parser) sign(c byte) bool {
 	p.peek()
 	if len(p.rest) < 2 || p.rest[0] != c {
@@ -180,8 +180,8 @@ func (p *parser) query() *node {
 	return &node{min: 1, kids: kids}
 }
 
-// positive returns a query that finds something: one that only says what is not to be
-// found is text with a dash before it.
+// positive returns a query that can match: in a query with only negations, the negated clauses are
+// treated as text.
 func (n *node) positive() *node {
 	if n == nil || n.leaf != nil || len(n.kids) > 0 {
 		return n
@@ -212,7 +212,7 @@ func (p *parser) all() *node {
 	}
 }
 
-// demand makes the last optional clause required.
+// requireLast makes the last optional clause required.
 func (g *group) demand() {
 	if n := len(g.may); n > 0 {
 		g.must, g.may = append(g.must, g.may[n-1]), g.may[:n-1]
@@ -238,14 +238,14 @@ func (p *parser) clauseInto(g *group, joined, first bool) {
 	}
 }
 
-// below reports whether a number below zero is next.
+// atNegativeNumber reports whether a negative number is next.
 func (p *parser) below() bool {
 	p.peek()
 	return len(p.rest) > 1 && p.rest[0] == '-' && p.rest[1] >= '0' && p.rest[1] <= '9'
 }
 
-// node combines the clauses. All of must are required. Of may, all are required if they
-// are few, and a third if they are many, as in whole sentences.
+// node combines the clauses. All clauses in must are required. Of those in may, all are required if
+// there are few, and a third if there are many, as in whole sentences.
 func (g *group) node() *node {
 	if len(g.must)+len(g.may) == 0 {
 		if len(g.not) > 0 {
@@ -276,7 +276,7 @@ func (p *parser) clause() *node {
 		p.rest = p.rest[1:]
 		n := p.query()
 		p.peek()
-		p.rest = p.rest[1:] // the other of the pair
+		p.rest = p.rest[1:] // the closing character
 		return n
 	case strings.ContainsRune(quotes, r):
 		_, size := utf8.DecodeRuneInString(p.rest)
@@ -296,7 +296,7 @@ func (p *parser) clause() *node {
 	return p.leaf(p.chunk(chunk))
 }
 
-// smiley matches faces and hearts that have a letter or a digit, which is no word: :D <3.
+// smiley matches emoticons whose letter or digit is not a word, such as :D and <3.
 var smiley = regexp.MustCompile(`^>?[:;=<][-'^/]?(D+|P+|p+|3+|O|o|0|S|s|X|x|c|b|L)$`)
 
 // chunk parses the text between spaces: a word with its suffix, a tag, or several words
@@ -324,7 +324,7 @@ func (p *parser) chunk(s string) *leaf {
 	return asPhrase(s)
 }
 
-// address returns a link without what may be left out of it.
+// trimLink returns a link without its optional parts.
 func address(s string) string {
 	if scheme, rest, ok := strings.Cut(s, "://"); ok {
 		before := strings.TrimRightFunc(scheme, letter)
@@ -350,8 +350,8 @@ func fuzzySuffix(s string) (base string, edits int, ok bool) {
 	return s, 0, false
 }
 
-// patience returns how many edits a word of this length tolerates before it matches too
-// many others.
+// editLimit returns how many edits a word of this length tolerates before it matches too many
+// others.
 func patience(folded string) int {
 	switch n := utf8.RuneCountInString(folded); {
 	case n < 3:
@@ -391,8 +391,7 @@ func asPhrase(s string) *leaf {
 	return l
 }
 
-// leaf adds a leaf to the query. Those beyond the limit are left out: they are the end of a
-// long text.
+// leaf adds a leaf to the query. Leafs beyond the limit are dropped, which truncates a long text.
 func (p *parser) leaf(l *leaf) *node {
 	if l == nil || len(p.leafs) == maxLeafs {
 		return nil

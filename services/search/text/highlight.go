@@ -9,12 +9,12 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// snippet bounds the characters of a highlight.
+// snippet is the maximum length of a highlight in characters.
 const snippet = 240
 
-// Highlight returns the part of a text around the first match as HTML. Matches are in
-// <mark>, and everything else is escaped, so a text cannot inject markup.
-// If nothing in s matches, it takes the first of the other texts in which something does.
+// Highlight returns the part of a text around the first match as HTML. Matches are in <mark>, and
+// everything else is escaped, so a text cannot inject markup. If nothing in s matches, it uses the
+// first of the other texts that has a match.
 func (q *Query) Highlight(s string, others ...string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	spans := q.spans(s)
@@ -92,7 +92,7 @@ func precedingHash(s string, start int) int {
 	return 0
 }
 
-// sought returns the leafs that documents may match, without negated ones.
+// positiveLeafs returns the leafs that are not negated.
 func (q *Query) sought() []*leaf {
 	var out []*leaf
 	var walk func(n *node)

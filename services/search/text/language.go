@@ -49,7 +49,7 @@ var latin = []language{
 	{"sv", swedish.Stem, set("och att det är en som på för med av inte den jag till har ett om vi så var men de kan man när från ska eller hur nu mycket också mig")},
 }
 
-// commonTable has words by their Hash, each in the next free place. Few places are taken.
+// commonTable is a sparse hash table of words, keyed by Hash, with linear probing.
 type commonTable [1024]commonWord
 
 type commonWord struct {
@@ -57,7 +57,7 @@ type commonWord struct {
 	in   uint16 // a bit for each language of latin in which it is common
 }
 
-// of returns where a word is, or would be.
+// of returns the entry that holds a word, or where it would be inserted.
 func (t *commonTable) of(hash uint64) *commonWord {
 	for at := hash; ; at++ {
 		if w := &t[at%uint64(len(t))]; w.in == 0 || w.hash == hash {
@@ -126,11 +126,11 @@ func languageOf(s string, ws []word) string {
 	return latin[best].code
 }
 
-// len16 bounds the languages in Latin script.
+// len16 is the maximum number of languages in Latin script.
 const len16 = 16
 
-// scriptOf returns the language of the script of most letters, "" for Latin and for
-// scripts of many languages. Any kana makes a text Japanese.
+// scriptOf returns the language of a text's dominant script, or "" for Latin and for scripts used
+// by many languages. Any kana makes a text Japanese.
 func scriptOf(s string) string {
 	if ascii(s) {
 		return ""
@@ -172,7 +172,7 @@ func (w *word) stemmed(code string) Term {
 	if code == Unknown && ascii(w.lower) {
 		code = "en"
 	}
-	// A word of a query is stemmed in every language, and each stem needs a place of its own.
+	// A query word is stemmed in every language, and each stem needs its own cache entry.
 	at := w.hash
 	for i := range len(code) {
 		at = 31*at + uint64(code[i])
@@ -192,18 +192,17 @@ func (w *word) stemmed(code string) Term {
 	return stem
 }
 
-// stemmed has the words that were stemmed last, by their hashes. A few thousand words make
-// most of any text.
+// stemCache holds recently stemmed words, by hash. A few thousand words make up most of any text.
 var stemmed [8192]stemming
 
-// stemming fills one line of the processor's cache. As strings, its parts would lie scattered among
-// the garbage of a busy node, and each would keep a page of the heap from being given back.
+// stemEntry fills one CPU cache line. As strings, its parts would be scattered among a busy node's
+// garbage, and each would keep a heap page from being released.
 type stemming struct {
 	mu        sync.Mutex
 	hash      uint64 // of the stem
 	code      [2]byte
-	shared    uint8 // bytes of the word with which the stem begins
-	word, end uint8 // where in data the word and the rest of the stem end
+	shared    uint8 // length of the prefix shared by the word and the stem
+	word, end uint8 // end offsets in data of the word and of the rest of the stem
 	data      [43]byte
 }
 

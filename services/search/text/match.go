@@ -27,7 +27,7 @@ type part struct {
 	watch  *watch
 }
 
-// watch stops a search when its context ends, even if it finds nothing.
+// cancelCheck stops a search when its context ends, even if the search finds nothing.
 type watch struct {
 	ctx   context.Context
 	steps int
@@ -83,9 +83,8 @@ func (ps parts) close() error {
 	return first
 }
 
-// anyOf matches documents that contain any of a leaf's terms, which count as one term in
-// the rating. The parts are a heap ordered by their current document, since a prefix can
-// have many.
+// anyOf matches documents that contain any of a leaf's terms, which count as one term for scoring.
+// The parts are a heap ordered by their current document, since a prefix can have many.
 type anyOf struct {
 	parts
 	begun  bool
@@ -129,8 +128,8 @@ func (c *anyOf) begin(number uint64) error {
 	return nil
 }
 
-// settle moves the part at i down to its place in the heap. A part at its end is closed
-// and removed.
+// siftDown moves the part at i down to its position in the heap. An exhausted part is closed and
+// removed.
 func (c *anyOf) settle(i int) error {
 	var err error
 	if c.parts[i].end {
@@ -196,7 +195,7 @@ func (c *inOrder) seek(number uint64) (uint64, bool, error) {
 	}
 }
 
-// together returns the next document that contains all words.
+// nextWithAll returns the next document that contains all words.
 func (c *inOrder) together(number uint64) (uint64, bool, error) {
 	for agreed := 0; agreed < len(c.parts); {
 		agreed = 0
@@ -232,7 +231,7 @@ func (c *inOrder) occurrences() float64 {
 
 func (c *inOrder) score() float64 { return c.rating.of(c.count, c.parts[0].now.Length) }
 
-// unrated matches like its cursor but adds nothing to the score.
+// unscored matches like its cursor but adds nothing to the score.
 type unrated struct{ cursor }
 
 func (unrated) score() float64 { return 0 }
@@ -243,7 +242,7 @@ func (unrated) score() float64 { return 0 }
 type someOf struct {
 	kids []cursor // scores are added in this order, for equal sums on all nodes
 	at   []uint64 // current document of each kid
-	live []bool   // not at its end
+	live []bool   // not exhausted
 	lead []int    // kids that lead
 	tail []int    // and the others
 	min  int
@@ -342,7 +341,7 @@ func closeAll(cs []cursor) error {
 	return first
 }
 
-// without matches documents that cursor matches and not does not.
+// without matches the documents of cursor, except those of not.
 type without struct {
 	cursor
 	not  cursor
@@ -370,7 +369,7 @@ func (c *without) seek(number uint64) (uint64, bool, error) {
 
 func (c *without) close() error { return closeAll([]cursor{c.cursor, c.not}) }
 
-// rated scores a document by the greatest weight among its matching parts.
+// maxWeight scores a document by the greatest weight among its matching parts.
 type rated struct{ anyOf }
 
 func (c *rated) score() float64 {

@@ -60,8 +60,8 @@ func ParsePosts(q string, f Filter) (*Query, error) {
 	return out, nil
 }
 
-// ParseUsers parses the beginnings of words in users' names. A user must match all of
-// them. It returns nil if a text has no words.
+// ParseUsers parses prefixes of words in users' names. A user must match all of them. It returns
+// nil if the text has no words.
 func ParseUsers(q string) (*Query, error) {
 	if err := typed(q); err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func ParseUsers(q string) (*Query, error) {
 	return out, nil
 }
 
-// typed checks what somebody typed to find a name.
+// validateNameQuery validates a query for a name.
 func typed(q string) error {
 	if n := utf8.RuneCountInString(q); n > MaxQuery {
 		return malformed("has %d characters, more than %d", n, MaxQuery)
@@ -95,8 +95,8 @@ func typed(q string) error {
 	return nil
 }
 
-// ParseTag parses the beginning of a hashtag, and leaves out what no hashtag begins with.
-// It returns "" if nothing remains.
+// ParseTag parses a hashtag prefix, and removes characters that no hashtag begins with. It returns
+// "" if nothing remains.
 func ParseTag(q string) (string, error) {
 	if err := typed(q); err != nil {
 		return "", err
@@ -107,7 +107,7 @@ func ParseTag(q string) (string, error) {
 		}
 		return -1
 	}, q)
-	// The beginning of a tag may be only digits, which FoldTag rejects as a whole tag.
+	// A tag prefix may consist only of digits, which FoldTag rejects as a whole tag.
 	for _, begin := range []string{strings.TrimSpace(q), plain} {
 		if tag := social.FoldTag(begin + "a"); tag != "" {
 			return strings.TrimSuffix(tag, "a"), nil

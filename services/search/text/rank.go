@@ -66,15 +66,15 @@ func count(snap Snapshot, field, term string) (uint64, error) {
 	return list.Count(), list.Close()
 }
 
-// The parameters of BM25: saturation (k1) controls how soon further occurrences of a word
-// stop to count, and lengthiness (b) how much the length of a text counts. (Robertson and
-// Zaragoza, The Probabilistic Relevance Framework, 2009.)
+// The parameters of BM25: saturation (k1) controls how quickly further occurrences of a word stop
+// counting, and lengthNorm (b) how much the length of a text counts. (Robertson and Zaragoza, The
+// Probabilistic Relevance Framework, 2009.)
 const (
 	saturation  = 1.2
 	lengthiness = 0.75
 )
 
-// rating is BM25 for one leaf of a query.
+// bm25 scores one leaf of a query.
 type rating struct{ rarity, average float64 }
 
 func newRating(s Statistics, leaf int) rating {

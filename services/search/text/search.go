@@ -7,8 +7,7 @@ import (
 	"slices"
 )
 
-// Hit is a document that matches. Hits are ordered by score, best first, and then by id,
-// youngest first.
+// Hit is a matching document. Hits are ordered by score, best first, and then by id, newest first.
 type Hit struct {
 	Score float64 `cbor:"1,keyasint"`
 	ID    string  `cbor:"2,keyasint"`
@@ -22,16 +21,16 @@ func Compare(a, b Hit) int {
 	return cmp.Compare(b.ID, a.ID)
 }
 
-// Selection is a part of the hits.
+// Selection selects a range of the hits.
 type Selection struct {
 	Limit  int
 	After  *Hit // return hits after this one; nil for the first page
 	Newest bool // order by age only: all scores are 0
 	// Wanted reports whether the document with this id may be returned.
 	Wanted func(id string) bool
-	// Without are authors whose public posts are left out.
+	// Without lists the authors whose public posts are excluded.
 	Without []string
-	// Following are the authors whose posts for followers are searched too.
+	// Following lists the authors whose followers-only posts are also searched.
 	Following []string
 }
 
@@ -59,7 +58,7 @@ func (q *Query) Search(ctx context.Context, snap Snapshot, stats Statistics, cut
 	return *best, nil
 }
 
-// collect adds the hits in one part of the index to the best.
+// collect adds the hits in one part of the index to best.
 func (q *Query) collect(ctx context.Context, snap Snapshot, stats Statistics, cut Selection, best *worstFirst) error {
 	c, err := q.cursor(ctx, snap, stats, cut.Without)
 	if err != nil {
@@ -102,7 +101,7 @@ func (h *worstFirst) offer(snap Snapshot, c cursor, number uint64, cut Selection
 	}
 	full := len(*h) == cut.Limit
 	if full && hit.Score < (*h)[0].Score || cut.After != nil && hit.Score > cut.After.Score {
-		return nil // before reading its id, which costs most
+		return nil // skip it before reading its id, which is the most expensive step
 	}
 	var err error
 	if hit.ID, err = snap.ID(number); err != nil {
@@ -120,7 +119,7 @@ func (h *worstFirst) offer(snap Snapshot, c cursor, number uint64, cut Selection
 	return nil
 }
 
-// cursor returns the cursor of a query for posts that none of some authors wrote.
+// cursor returns the cursor of a query for posts, excluding the authors in not.
 func (q *Query) cursor(ctx context.Context, snap Snapshot, stats Statistics, not []string) (cursor, error) {
 	b := &builder{q: q, snap: snap, stats: stats, number: map[*leaf]int{}, watch: &watch{ctx: ctx}}
 	for i, l := range q.leafs {
@@ -240,8 +239,8 @@ func (b *builder) leaf(l *leaf) (cursor, error) {
 	return newSomeOf(1, []cursor{c, b.keep(&anyOf{parts: partsOf(one, b.watch), rating: r})}), nil
 }
 
-// Scores of matches in a user's name: of the whole name, of its beginning, and of the
-// beginning of a part of it or of a word of the display name.
+// Scores of matches in a user's name: the whole name, a prefix of it, and a prefix of one of its
+// parts or of a word of the display name.
 const (
 	wholeName = 4
 	nameBegin = 2
@@ -275,11 +274,11 @@ type Tag struct {
 	Posts int    `cbor:"2,keyasint"`
 }
 
-// maxListed bounds the pairs of tag and partition read by one lookup.
+// maxListed is the maximum number of (tag, partition) pairs read by one lookup.
 const maxListed = 50_000
 
-// Tags counts the public posts of the wanted partitions for each hashtag that begins with
-// prefix, in the order of the tags.
+// Tags counts the public posts in the wanted partitions for each hashtag that begins with prefix,
+// in tag order.
 func Tags(snap Snapshot, prefix string, wanted func(partition uint16) bool) ([]Tag, error) {
 	var out []Tag
 	var failed error
@@ -306,7 +305,7 @@ func Tags(snap Snapshot, prefix string, wanted func(partition uint16) bool) ([]T
 	return slices.DeleteFunc(out, func(t Tag) bool { return t.Posts == 0 }), err
 }
 
-// Of returns up to limit ids of documents of a partition.
+// PartitionIDs returns up to limit ids of the documents in a partition.
 func Of(snap Snapshot, partition uint16, limit int) ([]string, error) {
 	list, err := snap.Postings(fieldPartition, partitionTerm(partition))
 	if err != nil {

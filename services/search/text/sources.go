@@ -105,7 +105,7 @@ func (s *sources) addPhrase(snap Snapshot, l *leaf) error {
 type candidate struct {
 	term string
 	off  int    // edits
-	n    uint64 // documents that have it, or more while list is nil
+	n    uint64 // documents that have it; an upper bound while list is nil
 	list Postings
 }
 
@@ -125,7 +125,7 @@ func (s *sources) expand(snap Snapshot, l *leaf) error {
 	for _, c := range fit {
 		full := len(best) == maxExpansion
 		if full && compareCandidates(best[maxExpansion-1], c) < 0 {
-			break // it is not better, nor are those that follow
+			break // neither this nor any later candidate is better
 		}
 		if c.list, err = snap.Postings(fieldWord, c.term); err != nil {
 			break

@@ -426,8 +426,8 @@ func TestUsersAreFoundAsTheirNamesAreTyped(t *testing.T) {
 	}
 }
 
-// Any text that is not too long can be searched and highlighted, and the highlight
-// contains no markup but its own. What nodes send one another says the same again.
+// Any text that is not too long can be searched and highlighted, and the highlight contains no
+// markup but its own. The canonical form that nodes exchange has the same meaning.
 func FuzzQuery(f *testing.F) {
 	for _, q := range []string{
 		"a", `"a b" OR (c AND d*) -e~1 #f`, "東京*", "((a)", "NOT", "“x”", "a’b", "~", "*", "#", "+-a", "A OR NOT", "a (-b)", "-(-a) b",

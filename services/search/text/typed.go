@@ -10,11 +10,11 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// origin has for each byte of a text, and for its end, the offset in the text as typed of
-// what it was made of. It is nil if nothing was changed.
+// origin maps each byte offset of a normalized text, including its end, to the offset in the
+// original text. It is nil if nothing was changed.
 type origin []int
 
-// span returns the part of the text as typed that a part was made of.
+// span maps a range of the normalized text to the original text.
 func (o origin) span(start, end int) (int, int) {
 	if o == nil {
 		return start, end
@@ -26,8 +26,8 @@ func (o origin) span(start, end int) (int, int) {
 	return o[start], o[end]
 }
 
-// composed returns a text as it is split into words: each character is composed and has
-// its ordinary width, and the path of a link is decoded.
+// composed normalizes a text for splitting into words: characters are composed and have their
+// normal width, and link paths are decoded.
 func composed(s string) (string, origin) {
 	s, decoded := unescaped(s)
 	if ascii(s) || norm.NFKC.IsNormalString(s) {
@@ -40,7 +40,7 @@ func composed(s string) (string, origin) {
 		switch r, _ := utf8.DecodeRuneInString(s[i:]); {
 		case r == '´': // often typed for an apostrophe
 			b = append(b, '\'')
-		case r < firstSign && unicode.Is(unicode.So, r): // ™ is no part of the word before it
+		case r < firstSign && unicode.Is(unicode.So, r): // ™ is not part of the preceding word
 			b = append(b, s[i:i+n]...)
 		default:
 			b = norm.NFKC.AppendString(b, s[i:i+n])
@@ -59,8 +59,8 @@ func composed(s string) (string, origin) {
 	return string(b), from
 }
 
-// unescaped decodes what browsers encode in links: the names of hosts, and what is
-// percent-encoded between the first point or slash and the next space.
+// unescaped decodes what browsers encode in links: host names, and percent-encoded text between the
+// first dot or slash and the next space.
 func unescaped(s string) (string, origin) {
 	if !strings.Contains(s, "%") && !strings.Contains(s, "--") {
 		return s, nil
@@ -93,8 +93,8 @@ func unescaped(s string) (string, origin) {
 	return string(b), append(from, len(s))
 }
 
-// host returns the part of a host's name at the beginning of a text as people know it, and
-// its length, 0 if it is not encoded.
+// host decodes the part of a host name at the start of a text. It also returns the encoded length,
+// or 0 if the part is not encoded.
 func host(s string) (string, int) {
 	const encoded = "xn--"
 	if len(s) < len(encoded) || !strings.EqualFold(s[:len(encoded)], encoded) {

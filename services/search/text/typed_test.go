@@ -7,7 +7,7 @@ import (
 	"grapevine/services/search/text"
 )
 
-// Everything in a row finds each other, and the highlight marks it as it was typed.
+// All spellings in a row find each other, and the highlight shows the original spelling.
 func TestAPostIsFoundFromEveryKeyboard(t *testing.T) {
 	t.Parallel()
 	for _, same := range [][]string{

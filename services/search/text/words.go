@@ -10,15 +10,15 @@ import (
 	"grapevine/services/platform/text"
 )
 
-// maxWord bounds the length of a word, in characters; the rest is ignored.
+// maxWord is the maximum length of a word in characters; the rest is ignored.
 const maxWord = 64
 
 // word is a word of a text. In a script without spaces it is a pair of adjacent
 // characters, or the last character of a run. A sign such as an emoji is a word too.
 type word struct {
 	folded     string   // for comparison, without an elided article
-	also       []string // in other spellings, as loreal for L'Oréal and mueller for Müller
-	compound   string   // with the words that hyphens join to it, as email for e-mail; empty if none
+	also       []string // alternative spellings, such as loreal for L'Oréal and mueller for Müller
+	compound   string   // joined with the hyphenated words after it, such as email for e-mail; empty if none
 	parts      int      // number of words in compound
 	lower      string   // in lower case, for stemming; empty for a pair
 	hash       uint64   // of lower
@@ -55,7 +55,7 @@ func (w *word) others() (out []string) {
 // words splits a text into words, in order. It accepts any text.
 func words(typed string) []word { return wordsIn(nil, typed) }
 
-// wordsIn is words in the memory of an earlier result.
+// wordsIn is like words, but reuses the buffer of an earlier result.
 func wordsIn(room []word, typed string) []word {
 	s, from := composed(typed)
 	out := split(room[:0], s)
@@ -116,8 +116,8 @@ var alphanumerics = func() (lower [256]byte) {
 	return lower
 }()
 
-// simple returns the word at the beginning of s in lower case if it has only alphanumerics, and ""
-// otherwise. Most words do, and need none of the rules for others.
+// asciiWord returns the word at the start of s in lower case if it has only alphanumerics, and ""
+// otherwise. This is the fast path for most words.
 func simple(s string) string {
 	n, capitals := 0, byte(0)
 	for ; n < len(s) && alphanumerics[s[n]] != 0; n++ {
@@ -133,7 +133,7 @@ func simple(s string) string {
 	}
 }
 
-// join finds the words that are written as one, or apart, or with a hyphen.
+// join sets the compound form of words that may be written joined, separately or with a hyphen.
 func join(s string, ws []word) {
 	for i := 0; i < len(ws); {
 		next := i + 1
@@ -149,9 +149,8 @@ func join(s string, ws []word) {
 	}
 }
 
-// joined reports whether what stands between two words makes them one for many people:
-// a hyphen, the narrow gap of Persian, the quotes within a Hebrew abbreviation, or the
-// points of U.S.A.
+// joined reports whether the separator between two words commonly makes them one word: a hyphen,
+// the Persian half-space, the quotes within a Hebrew abbreviation, or the dots in U.S.A.
 func joined(s string, a, b *word) bool {
 	if a.run || b.run || a.at == b.at {
 		return false
@@ -203,8 +202,7 @@ func attached(r rune) bool {
 	return r >= utf8.RuneSelf && r != '\u200C' && unicode.In(r, unicode.M, unicode.Cf)
 }
 
-// firstSign is the first of the arrows. What comes before them, such as ©, is no sign that
-// people look for.
+// firstSign is the first arrow. Earlier symbols, such as ©, are not searched for.
 const firstSign = '←'
 
 func sign(r rune) bool { return r >= firstSign && unicode.In(r, unicode.So, unicode.Sm) }
@@ -240,7 +238,7 @@ func spaced(s string, start, end int, at uint32) word {
 	return w
 }
 
-// spelledOut replaces letters as people do whose keyboard lacks them.
+// spelledOut transliterates letters as people do on keyboards that lack them.
 var spelledOut = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "ø", "oe", "å", "aa")
 
 // articles lists the French and Italian words that are elided before a vowel and written

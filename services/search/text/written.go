@@ -10,9 +10,9 @@ import (
 // nothing is a query that no post matches.
 const nothing = "a -a"
 
-// Written returns a query for posts in the strict form of the grammar: without anything
-// that is text where it looks like an operator. All builds read this form alike, so it is
-// what nodes send to one another. Errors are Invalid and name q.
+// Canonical returns a query for posts in the strict form of the grammar, without text that looks
+// like an operator. All builds parse this form in the same way, so nodes send it to one another.
+// Errors are Invalid and name q.
 func Written(typed string) (string, error) {
 	if n := utf8.RuneCountInString(typed); n > MaxQuery {
 		return "", malformed("has %d characters, more than %d", n, MaxQuery)
@@ -33,8 +33,8 @@ func Written(typed string) (string, error) {
 	return b.String(), nil
 }
 
-// ambiguous reports whether what looks like an operator may be a word, as in READY OR NOT
-// and in "this is NOT a drill".
+// ambiguous reports whether an apparent operator may be a word, as in READY OR NOT and in "this is
+// NOT a drill".
 func ambiguous(s string) bool {
 	operator, loud := false, false
 	for word := range strings.FieldsSeq(s) {
@@ -62,7 +62,7 @@ func (n *node) write(b *strings.Builder) {
 		n.leaf.write(b)
 		return
 	}
-	// Few adjacent clauses are all required; of more, as many as the parser asks for.
+	// If there are few adjacent clauses, all are required; otherwise the parser decides how many.
 	before := " "
 	switch {
 	case n.min == 1 && len(n.kids) > 1:
@@ -94,7 +94,7 @@ func (n *node) within(b *strings.Builder) {
 }
 
 func (l *leaf) write(b *strings.Builder) {
-	typed := strings.ToLower(l.typed) // no operator is in lower case
+	typed := strings.ToLower(l.typed) // lower-case words are never operators
 	switch l.kind {
 	case phraseLeaf:
 		b.WriteString(`"` + strings.Map(unquoted, typed) + `"`)

@@ -29,7 +29,7 @@ const (
 	rowBytes    = 150
 )
 
-// rows are those of a post.
+// rows are the rows of one post.
 type rows struct{ keys, values [rowsPerPost][]byte }
 
 // postRows returns the n-th post of a writer.
@@ -49,7 +49,7 @@ func commits(ctx context.Context, d time.Duration, writers int, commit func(rows
 	})
 }
 
-// openBadger opens Badger by itself, with synced writes.
+// openBadger opens a bare Badger database, with synced writes.
 func openBadger(dir string) (*badger.DB, error) {
 	return badger.Open(badger.DefaultOptions(dir).WithSyncWrites(true).WithDetectConflicts(false).WithLogger(nil).WithMemTableSize(8 << 20))
 }
@@ -66,10 +66,10 @@ func commit(db *badger.DB, posts ...rows) error {
 	})
 }
 
-// maxGroup is how many posts surely fit a transaction.
+// maxGroup is a number of posts that is guaranteed to fit in one transaction.
 const maxGroup = 512
 
-// grouped measures Badger with one transaction for all commits that wait.
+// grouped measures Badger with one transaction for all waiting commits.
 func grouped(ctx context.Context, dir string, d time.Duration, writers int) (o loadgen.Outcome, err error) {
 	db, err := openBadger(dir)
 	if err != nil {

@@ -1,7 +1,8 @@
-// Package bench measures clusters. Its headline is the ordinary mixture: the requests that the apps
-// of a community send. It compares builds and sizes of clusters with each other, and with baselines
-// in which the same clients use only the components that cannot be avoided. What is compared takes
-// turns in one run, since the speed of a machine drifts and only ratios carry over.
+// Package bench measures clusters. Its main workload is the ordinary mixture: the requests that the
+// apps of a community send. It compares builds and cluster sizes with each other, and with
+// baselines in which the same clients use only the unavoidable components. Everything compared is
+// measured in alternation within one run, since the speed of a machine drifts and only ratios are
+// reproducible.
 package bench
 
 import (
@@ -44,7 +45,7 @@ type Cluster struct {
 // Config configures a benchmark.
 type Config struct {
 	Clusters []Cluster        // at least one; the others are compared with the first
-	Graph    *dataset.Dataset // who follows whom in the mixture; see dataset.Circle
+	Graph    *dataset.Dataset // the follow graph of the mixture; see dataset.Circle
 	Accounts int              // of the mixture
 	Clients  int
 	Rounds   int
@@ -52,13 +53,12 @@ type Config struct {
 	Dir      string        // for temporary data of the storage baselines
 	Baseline []string      // arguments that make this program call Serve
 	Gateway  []string      // arguments that make it call peers.ServeGateway
-	Only     []string      // of Parts; none means all that can be measured
+	Only     []string      // names from Parts; empty means all that can be measured
 	Peers    bool          // also measure etcd, PostgreSQL, Redis and GoToSocial, or nginx and versitygw
-	Files    bool          // measure files, and not posts
-	Large    int           // MiB of the large one
+	Files    bool          // measure files instead of posts
+	Large    int           // size of the large file in MiB
 	Keys     int           // in the bucket that is listed
-	// Kill ends a node of the first cluster as a crash would. Revive, which may be nil,
-	// starts it again at the end.
+	// Kill crashes a node of the first cluster. Revive, which may be nil, restarts it at the end.
 	Kill   func(index int) error
 	Revive func(ctx context.Context, index int) error
 	Say    func(string) // called with what is being measured
@@ -66,7 +66,7 @@ type Config struct {
 
 // Goals of the product, for a three-node cluster on one machine of two cores.
 const (
-	goalPuts   = 1.0 // posts, of etcd's puts
+	goalPuts   = 1.0 // posts, relative to etcd's puts
 	goalCopies = 2
 	goalNotice = 1500 * time.Millisecond
 
@@ -74,17 +74,17 @@ const (
 	textLength = 140
 	followers  = 44  // the mean degree of the ego-Facebook graph
 	degree     = 100 // in a crowd
-	// tooMany clients are more than a node takes at once.
+	// tooMany is a number of clients that exceeds a node's concurrency limit.
 	tooMany = 3000
 )
 
-// bench is a run.
+// bench is one benchmark run.
 type bench struct {
 	Config
-	*target   // the first, on which parts run that compare no clusters
+	*target   // the first cluster, used by parts that do not compare clusters
 	targets   []*target
 	baselines []*baselineProcess // as many as nodes, so that they get an equal share of the cores
-	etcd      *peers.Etcd        // nil unless Peers is set, as homes
+	etcd      *peers.Etcd        // nil unless Peers is set; likewise homes
 	homes     *peers.Homes
 	gts       *peers.GoToSocial // nil unless it is being measured
 	report    Report
@@ -159,7 +159,7 @@ type part struct {
 	name     string
 	run      func(*bench, context.Context) error
 	compares bool // it measures every cluster
-	mixes    bool // it uses the population of the mixture, and no people
+	mixes    bool // it uses the mixture's population instead of people
 }
 
 func parts() []part {
@@ -203,7 +203,7 @@ type person struct {
 }
 
 // prepare creates an account and a page of posts for each client on each cluster, and gives the
-// baselines a post and a page of the same bytes. It does so only once.
+// baselines a post and a page with the same bytes. It runs only once.
 func (b *bench) prepare(ctx context.Context) (err error) {
 	if b.people != nil {
 		return nil

@@ -14,9 +14,9 @@ import (
 	"grapevine/node/client"
 )
 
-// conn is a keep-alive connection. It uses little CPU, since the benchmark shares its
-// cores with the nodes that it measures: replies are read without garbage, and the caller
-// uses the socket without another goroutine.
+// conn is a keep-alive connection. It uses little CPU, since the benchmark shares its cores with
+// the nodes that it measures: replies are read without allocating, and the caller uses the socket
+// without another goroutine.
 type conn struct {
 	addr string
 	net  net.Conn
@@ -24,17 +24,17 @@ type conn struct {
 	last fasthttp.Response
 }
 
-// callTimeout bounds one request.
+// callTimeout is the timeout of one request.
 const callTimeout = 20 * time.Second
 
-// reply is an answer. Body is valid until the next call on the connection.
+// reply is an HTTP response. Body is valid until the next call on the connection.
 type reply struct {
 	copies int
 	body   []byte
 }
 
-// call sends a request and reads its answer. An answer that is no success is a
-// *client.Problem. After any other error the next call reconnects.
+// call sends a request and reads its reply. An unsuccessful reply is returned as a *client.Problem.
+// After any other error the next call reconnects.
 func (c *conn) call(request []byte) (reply, error) {
 	r, err := c.try(request)
 	if err != nil && client.StatusOf(err) == 0 {
@@ -109,7 +109,7 @@ func (all conns) close() {
 	}
 }
 
-// host is the name by which all servers are called.
+// host is the host name used for all servers.
 const host = "testnet"
 
 // render encodes a request.

@@ -56,7 +56,7 @@ func (b *bench) lag(ctx context.Context) error {
 	return nil
 }
 
-// arrive polls a node until it has a post.
+// awaitPost polls a node until it has a post.
 func arrive(ctx context.Context, at *client.Client, id string) error {
 	for begun := time.Now(); ; {
 		_, err := load.Account{}.As(at).GetPost(ctx, id)
@@ -107,14 +107,14 @@ func (b *bench) delivery(ctx context.Context) error {
 	return b.deliveries(ctx, author, readers, posts, told)
 }
 
-// heard records when a stream delivered a post, or a notification about one.
+// arrival records when a stream delivered a post, or a notification about one.
 type heard struct {
 	post string
 	at   time.Time
 }
 
-// collect returns when n streams delivered a post or a notification about it, each as the
-// time since begun. It waits at most for arriveTimeout.
+// collect waits until n streams have delivered a post or a notification about it, and returns the
+// time of each since begun. It waits at most arriveTimeout.
 func collect(ctx context.Context, from <-chan heard, post string, n int, begun time.Time) (took []time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, arriveTimeout)
 	defer cancel()
@@ -131,8 +131,8 @@ func collect(ctx context.Context, from <-chan heard, post string, n int, begun t
 	return took
 }
 
-// deliveries repeatedly creates a post, waits until all readers have received it, and
-// lets one of them like it. It ends early if much does not arrive.
+// deliveries repeatedly creates a post, waits until all readers have received it, and has one of
+// them like it. It ends early if too many deliveries are missed.
 func (b *bench) deliveries(ctx context.Context, author person, readers []person, posts, told <-chan heard) error {
 	var first, last, notices []time.Duration
 	missed := 0
@@ -165,9 +165,9 @@ func (b *bench) deliveries(ctx context.Context, author person, readers []person,
 	return ctx.Err()
 }
 
-// listen sends to out when each post and each like notification of a stream arrived, until
-// ctx ends. It signals on ready at the first event. Like any client, it resumes a stream
-// that ends, and skips what is repeated.
+// listen sends to out the arrival time of each post and each like notification of a stream, until
+// ctx ends. It signals on ready at the first event. Like any client, it resumes a stream that ends,
+// and skips duplicates.
 func listen(ctx context.Context, c *client.Client, channel string, ready chan<- struct{}, out chan<- heard) error {
 	last, seen := "", map[string]bool{}
 	for {

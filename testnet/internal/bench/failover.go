@@ -19,14 +19,15 @@ const (
 	askEvery   = 20 * time.Millisecond
 )
 
-// witnesses record what the clients of surviving nodes observe after another was killed.
+// failoverStats records what the clients of the surviving nodes observe after another node was
+// killed.
 type witnesses struct {
 	mu     sync.Mutex
 	killed bool
 	took   []time.Duration
 	stall  time.Duration // longest time of a client without a success
 	errors int
-	first  error // of these
+	first  error // the first of those errors
 }
 
 // failover kills the last node under load and measures the effect on clients of the
@@ -67,7 +68,7 @@ func (b *bench) failover(ctx context.Context) error {
 	return nil
 }
 
-// watch posts and reads in turn until ctx ends.
+// watch alternately posts and reads until ctx ends.
 func (w *witnesses) watch(ctx context.Context, addr string, p person) {
 	c := &conn{addr: addr}
 	defer c.close()

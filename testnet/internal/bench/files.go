@@ -24,9 +24,9 @@ import (
 
 // Goals for files.
 const (
-	goalLarge     = 150  // MiB of memory more than before, on any node
+	goalLarge     = 150  // MiB of additional memory, on any node
 	goalListed    = 50.0 // ms
-	goalDisturbed = 1.5  // p99 of posts, of the same without files
+	goalDisturbed = 1.5  // p99 of posts, relative to that without files
 
 	fileSize    = 1 << 20
 	smallSize   = 10 << 10
@@ -61,7 +61,7 @@ func (b *bench) files(ctx context.Context) error {
 	return nil
 }
 
-// endpoint is an object store, and an access key of it.
+// endpoint is an object store with an access key for it.
 type endpoint struct {
 	name           string
 	addrs          []string
@@ -72,7 +72,7 @@ type endpoint struct {
 func (e *endpoint) request(method, path string, body int64, headers map[string]string) []byte {
 	r, err := http.NewRequest(method, "http://"+host+path, nil)
 	if err != nil {
-		panic(err) // path is a constant, and what was escaped
+		panic(err) // path consists of constants and escaped text
 	}
 	for name, value := range headers {
 		r.Header.Set(name, value)
@@ -93,8 +93,8 @@ func (e *endpoint) do(request []byte) error {
 	return err
 }
 
-// parcel is the content of a file, with room before it for the head of its request, so that it is
-// not copied.
+// fileBuffer is the content of a file, with room in front for the head of its request, so that the
+// content need not be copied.
 type parcel []byte
 
 const headRoom = 2 << 10
@@ -107,7 +107,7 @@ func newParcel(size int) parcel {
 
 var serial atomic.Uint64
 
-// stamp makes the content differ from all others, in each of its blocks.
+// stamp makes each block of the content unique.
 func (p parcel) stamp() {
 	n := serial.Add(1)
 	for at := headRoom; at+8 <= len(p); at += 64 << 10 {
@@ -115,7 +115,7 @@ func (p parcel) stamp() {
 	}
 }
 
-// behind returns the request that has this head and the content as its body.
+// withHead returns the request that has this head and the content as its body.
 func (p parcel) behind(head []byte) []byte {
 	from := headRoom - len(head)
 	copy(p[from:], head)
@@ -135,13 +135,13 @@ func (b *bench) writes(name string, to *endpoint, size int) *series {
 	}, nil)
 }
 
-// whole measures reads and writes of files of 1 MiB.
+// mediumFiles measures reads and writes of 1 MiB files.
 func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 	b.Say("upload a file of 1 MiB for each client")
 	paths, contents := make([]string, b.Clients), map[string][]byte{}
 	for i, p := range b.people {
 		content := newParcel(fileSize)[headRoom:]
-		copy(content, "ID3\x04\x00\x00\x00\x00\x00\x00") // a sound, which is kept as it is
+		copy(content, "ID3\x04\x00\x00\x00\x00\x00\x00") // an audio file, which is stored unchanged
 		m, err := p.As(b.nodes.All()[i%len(b.Nodes)].Client).Upload(ctx, bytes.NewReader(content), "")
 		if err != nil {
 			return err
@@ -181,7 +181,7 @@ func (b *bench) whole(ctx context.Context, nodes *endpoint) error {
 	return nil
 }
 
-// syncedCopies returns the series of what no cluster on this disk can beat: each file is written to
+// syncedCopies returns the baseline that no cluster on this disk can beat: each file is written to
 // three plain files, which are synced.
 func (b *bench) syncedCopies() *series {
 	return &series{name: "three plain synced copies", beside: "baseline", run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
@@ -207,7 +207,7 @@ func (b *bench) syncedCopies() *series {
 	}}
 }
 
-// large measures how much more memory the nodes take while a large file goes up, and down.
+// large measures how much more memory the nodes use while a large file is uploaded and downloaded.
 func (b *bench) large(ctx context.Context, nodes *endpoint) error {
 	file := fmt.Sprintf("a file of %d MiB", b.Large)
 	b.Say(file + ", up and down")
@@ -246,7 +246,7 @@ func (b *bench) large(ctx context.Context, nodes *endpoint) error {
 	return nil
 }
 
-// memory returns what each node takes, without pages of files.
+// memory returns each node's memory use, excluding file-backed pages.
 func (b *bench) memory() ([]uint64, error) {
 	out := make([]uint64, len(b.Nodes))
 	for i, n := range b.Nodes {
@@ -259,7 +259,8 @@ func (b *bench) memory() ([]uint64, error) {
 	return out, nil
 }
 
-// passLarge puts a large file on one node and gets it from another. It returns the MiB a second.
+// transferLarge uploads a large file to one node and downloads it from another. It returns the
+// rates in MiB per second.
 func (b *bench) passLarge(ctx context.Context, nodes *endpoint) (rates [2]float64, err error) {
 	size := int64(b.Large) << 20
 	link := func(method, addr string) string {
@@ -293,7 +294,7 @@ func (b *bench) passLarge(ctx context.Context, nodes *endpoint) (rates [2]float6
 	return rates, nil
 }
 
-// endless reads a parcel again and again, each time with another stamp.
+// endlessReader reads a fileBuffer repeatedly, with a new stamp each time.
 type endless struct {
 	parcel parcel
 	rest   []byte
@@ -339,7 +340,7 @@ func (b *bench) small(ctx context.Context, nodes *endpoint) error {
 	return nil
 }
 
-// steadily puts small files at the rate of smallMinute.
+// putSteadily puts small files at the rate of smallMinute.
 func (b *bench) steadily(ctx context.Context, nodes *endpoint, d time.Duration) (loadgen.Outcome, error) {
 	const clients = 16
 	conns, parcels := connect(clients, nodes.addrs), make([]parcel, clients)

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// settleTime is the pause between the load and the idle measurement, in which fan-out
-	// and compaction finish, and memory is given back.
+	// settleTime is the pause between the load and the idle measurement, in which fan-out and
+	// compaction finish and memory is released.
 	settleTime = 30 * time.Second
 	idlePeriod = 10 * time.Second
 )
@@ -47,8 +47,8 @@ func (b *bench) idle(ctx context.Context) error {
 	return nil
 }
 
-// usage is what a process uses: seconds of CPU time, and bytes of resident memory, also
-// those of the files that it maps. The system can reclaim the latter.
+// usage is what a process uses: seconds of CPU time, and bytes of resident memory, including mapped
+// files. The system can reclaim the latter.
 type usage struct {
 	cpu             float64
 	resident, files uint64
@@ -77,7 +77,8 @@ func machineTimes() procfs.CPUStat {
 	return stat.CPUTotal
 }
 
-// stolen tells a disturbed run from a regression: on a crowded host the same work takes more CPU time.
+// stolen reports steal time, which distinguishes a disturbed run from a regression: on a busy host
+// the same work takes more CPU time.
 func stolen(before, after procfs.CPUStat) Line {
 	wanted := func(t procfs.CPUStat) float64 { return t.User + t.Nice + t.System + t.IRQ + t.SoftIRQ + t.Steal }
 	return Line{

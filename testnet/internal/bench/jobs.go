@@ -19,8 +19,8 @@ const (
 	goalWake = 20 * time.Millisecond
 )
 
-// jobs measures how many jobs workers put into a queue, lease and complete, and how soon one that
-// waits gets a new job.
+// jobs measures how many jobs workers add to a queue, lease and complete, and how soon a waiting
+// worker gets a new job.
 func (b *bench) jobs(ctx context.Context) error {
 	people, err := b.signUp(ctx, "worker", 1, 0)
 	if err != nil {
@@ -92,8 +92,8 @@ func doRow(ctx context.Context, table *peers.Jobs) error {
 	return table.Complete(ctx, id)
 }
 
-// wake measures the time from a request that adds a job until a worker has it that waits at
-// another node.
+// wake measures the time from a request that adds a job until a worker waiting at another node has
+// it.
 func (b *bench) wake(ctx context.Context, owner person) error {
 	b.Say("jobs for a waiting worker")
 	nodes := b.nodes.All()
@@ -107,7 +107,7 @@ func (b *bench) wake(ctx context.Context, owner person) error {
 			arrived, err = awaitJob(ctx, to)
 			got <- err
 		}()
-		if err := loadgen.Pause(ctx, 20*time.Millisecond); err != nil { // until it waits
+		if err := loadgen.Pause(ctx, 20*time.Millisecond); err != nil { // until the worker is waiting
 			return errors.Join(err, <-got)
 		}
 		begun := time.Now()
@@ -125,8 +125,8 @@ func (b *bench) wake(ctx context.Context, owner person) error {
 	return nil
 }
 
-// awaitJob returns when a job came. It completes the job, or the end of its lease would disturb a
-// later measurement.
+// awaitJob waits for a job. It completes the job, since an expiring lease would disturb a later
+// measurement.
 func awaitJob(ctx context.Context, c *client.Client) (arrived time.Time, err error) {
 	jobs, err := c.LeaseJobs(ctx, "wake", client.LeaseJobs{Wait: 10})
 	if arrived = time.Now(); err != nil {

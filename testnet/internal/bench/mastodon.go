@@ -16,8 +16,8 @@ import (
 
 // Goals for the mixture through Mastodon's API.
 const (
-	goalMastodonCost = 2.0 // CPU time, of that through /v1, at most
-	goalGoToSocial   = 5.0 // requests a second of one node, of GoToSocial's
+	goalMastodonCost = 2.0 // maximum CPU time, relative to /v1
+	goalGoToSocial   = 5.0 // requests per second of one node, relative to GoToSocial
 )
 
 // throughMastodon returns the ordinary mixture in Mastodon's API, in the order of ordinary.
@@ -96,7 +96,8 @@ func (b *bench) mastodon(ctx context.Context) (err error) {
 	return nil
 }
 
-// goToSocial starts and loads GoToSocial, and returns its series. That is nil without Peers or the program.
+// goToSocial starts and loads GoToSocial, and returns its series. That is nil if Peers is not set
+// or the program is missing.
 func (b *bench) goToSocial(ctx context.Context) (_ *costed, err error) {
 	if !b.Peers {
 		return nil, nil

@@ -19,7 +19,7 @@ type kind struct {
 	share   int // of 100 requests
 	request func(*visit) []byte
 	creates bool // the reply is a new post
-	least   int  // items that a reply has once the population is loaded; 0 if it is no list
+	least   int  // minimum items in a reply once the population is loaded; 0 if it is not a list
 }
 
 // pageSize is the length of the lists that the mixture asks for.
@@ -84,7 +84,7 @@ func (b *bench) kinds(ctx context.Context) error {
 	return nil
 }
 
-// mix measures a mixture of requests on every cluster, by turns.
+// mix measures a mixture of requests on every cluster, in alternation.
 func (b *bench) mix(ctx context.Context, name string, kinds ...kind) error {
 	if b.population == nil {
 		b.report.add(Line{What: "accounts of the mixture", Value: float64(b.Accounts), Unit: "accounts",
@@ -109,7 +109,8 @@ func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind
 	s := &series{name: name, run: func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
 		return t.population.send(ctx, t.addrs(), b.Clients, d, 0, kinds)
 	}}
-	// A cluster has more caches the more nodes it has, so the mixture warms them by count and not by time.
+	// A cluster with more nodes has more caches, so the mixture warms them by request count, not by
+	// time.
 	d, count := b.Duration/2, 0
 	if len(kinds) > 1 {
 		d, count = time.Hour, 2*len(t.population.members)*len(t.addrs())
@@ -121,12 +122,12 @@ func (b *bench) warmed(ctx context.Context, t *target, name string, kinds []kind
 	return t.costed(s), err
 }
 
-// visit makes the random choices for the requests of one client.
+// requestSource makes the random choices for the requests of one client.
 type visit struct {
 	*population
 	random *rand.Rand
 	words  *rand.Zipf
-	user   int // who sends the next request
+	user   int // the sender of the next request
 }
 
 const (
@@ -154,7 +155,7 @@ func (v *visit) post() string {
 	return posts[v.random.IntN(len(posts))]
 }
 
-// text returns that of a new post. It has a hashtag, and one in three mentions a friend.
+// text returns the text of a new post. It has a hashtag, and one in three mentions a friend.
 func (v *visit) text() string {
 	var b strings.Builder
 	if v.random.IntN(3) == 0 {

@@ -11,7 +11,7 @@ import (
 	"grapevine/testnet/internal/peers"
 )
 
-// value is as long as the rows of a post together.
+// value is as long as all the rows of a post together.
 var value = strings.Repeat("v", rowsPerPost*rowBytes)
 
 func (b *bench) startPeers(ctx context.Context) (err error) {
@@ -54,7 +54,8 @@ func (b *bench) puts() []*series {
 	})
 }
 
-// lists returns what posts to the homes of readers, and reads of these homes, are compared with.
+// lists returns the peer series for posting to readers' home timelines, and for reading those
+// timelines.
 func (b *bench) lists(people int) (posts, homes []*series) {
 	if b.homes == nil {
 		return nil, nil

@@ -32,7 +32,7 @@ const (
 // population is the accounts that send the ordinary mixture to one cluster.
 type population struct {
 	members []member
-	turns   uint64 // seeds the next one, so that all clusters get the same sequence of choices
+	turns   uint64 // seeds the next turn, so that all clusters get the same sequence of choices
 }
 
 type member struct {
@@ -95,7 +95,7 @@ func newPopulation(d *dataset.Dataset) *population {
 
 // enrol loads accounts and their follows, and logs them in.
 func (b *bench) enrol(ctx context.Context, t *target, d *dataset.Dataset) (*population, error) {
-	dir, err := os.MkdirTemp(b.Dir, "journal-") // apart from the journals that `testnet check` verifies
+	dir, err := os.MkdirTemp(b.Dir, "journal-") // separate from the journals that `testnet check` verifies
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +124,8 @@ func (b *bench) enrol(ctx context.Context, t *target, d *dataset.Dataset) (*popu
 // errEnough ends a loop that has sent all its requests.
 var errEnough = errors.New("all requests were sent")
 
-// send lets clients send a mixture of requests for the duration d. Each request is that of a random
-// member; if count is positive, the members take turns instead, until they have sent so many. New
+// send has clients send a mixture of requests for the duration d. Each request comes from a random
+// member; if count is positive, the members take turns instead, until they have sent that many. New
 // posts are read and liked from the next call on, when all nodes have them.
 func (p *population) send(ctx context.Context, addrs []string, clients int, d time.Duration, count int, kinds []kind) (loadgen.Outcome, error) {
 	type created struct {
@@ -167,7 +167,7 @@ func (p *population) send(ctx context.Context, addrs []string, clients int, d ti
 	return o, err
 }
 
-// verify makes sure that lists are not cheap because they are empty.
+// verify checks that lists are not empty, which would make them unrealistically cheap.
 func (p *population) verify(addr string, kinds []kind) error {
 	c, v := &conn{addr: addr}, p.visit(rand.New(rand.NewPCG(0, 0)))
 	defer c.close()

@@ -18,8 +18,8 @@ func (b *bench) posts(name string, clients int, people []person) *series {
 	return overMany(name, clients, b.addrs(), by(people, writePost), b.copied)
 }
 
-// durable measures posts that nobody follows on every cluster. A single cluster is compared with
-// Badger alone.
+// durable measures, on every cluster, posts by accounts without followers. A single cluster is
+// compared with Badger alone.
 func (b *bench) durable(ctx context.Context) error {
 	var all []*costed
 	for _, t := range b.targets {
@@ -59,7 +59,7 @@ func (b *bench) extremes(ctx context.Context) error {
 	return nil
 }
 
-// flood measures one node that is asked more than it can do.
+// flood measures one overloaded node.
 func (b *bench) flood(ctx context.Context) error {
 	one := b.addrs()[:1]
 	posts := func(clients int) *series {
@@ -78,7 +78,7 @@ func (b *bench) flood(ctx context.Context) error {
 	return nil
 }
 
-// with makes each round of a series measure another at the same time.
+// with makes each round of a series run another series at the same time.
 func (s *series) with(other *series) *series {
 	alone := s.run
 	s.run = func(ctx context.Context, d time.Duration) (loadgen.Outcome, error) {
@@ -94,8 +94,8 @@ func (s *series) with(other *series) *series {
 	return s
 }
 
-// twice measures one client that asks a bare handler, and then commits to two Badgers at
-// once.
+// twoDisks measures one client that calls a bare handler, and then commits to two Badger databases
+// at once.
 func (b *bench) twice(ctx context.Context, dir string, d time.Duration, _ int) (o loadgen.Outcome, err error) {
 	var disks [2]*badger.DB
 	for i := range disks {

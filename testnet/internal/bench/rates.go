@@ -18,14 +18,14 @@ import (
 // series is a measurement that is repeated in every round.
 type series struct {
 	name   string
-	beside string  // what it is to the series that is compared with it: a baseline or a peer
-	goal   float64 // the least ratio of that series to this one; 0 is none
+	beside string  // its role for the series that is compared with it: a baseline or a peer
+	goal   float64 // the minimum ratio of that series to this one; 0 for none
 	run    func(ctx context.Context, d time.Duration) (loadgen.Outcome, error)
 	got    []loadgen.Outcome
 }
 
-// interleave measures the series by turns, so that noise of the machine affects all of them. Every
-// other round goes backwards, which cancels a steady drift.
+// interleave measures the series in alternation, so that machine noise affects all of them. Every
+// other round runs in reverse order, which cancels a steady drift.
 func (b *bench) interleave(ctx context.Context, all ...*series) error {
 	all = slices.Clone(all)
 	for round := range b.Rounds {
@@ -42,7 +42,8 @@ func (b *bench) interleave(ctx context.Context, all ...*series) error {
 	return nil
 }
 
-// compare measures the same requests on each cluster, and others beside them, and reports all.
+// compare measures the same requests on each cluster, along with the other series, and reports all
+// of them.
 func (b *bench) compare(ctx context.Context, clusters []*costed, others ...*series) error {
 	var all []*series
 	for _, c := range clusters {
@@ -55,7 +56,7 @@ func (b *bench) compare(ctx context.Context, clusters []*costed, others ...*seri
 	return nil
 }
 
-// rounds returns one figure of each round.
+// rounds returns one value for each round.
 func (s *series) rounds(figure func(loadgen.Outcome) float64) []float64 {
 	xs := make([]float64, len(s.got))
 	for i, o := range s.got {
@@ -79,7 +80,7 @@ func (s *series) median() loadgen.Outcome {
 	return all
 }
 
-// over returns a series of requests to nodes or baselines, by all clients at once. Each
+// httpSeries returns a series of requests to nodes or baselines, by all clients at once. Each
 // client keeps one connection; the addrs are assigned in turn. check may be nil.
 func (b *bench) over(name string, addrs []string, request func(client, n int) []byte, check func(reply)) *series {
 	return overMany(name, b.Clients, addrs, request, check)
@@ -125,12 +126,12 @@ func readHome(p person, _ int) []byte {
 	return render("GET", "/v1/timelines/home?limit="+strconv.Itoa(page), p.Token, nil)
 }
 
-// by lets each client send the requests of one person.
+// perPerson has each client send the requests of one person.
 func by(people []person, request func(p person, n int) []byte) func(client, n int) []byte {
 	return func(client, n int) []byte { return request(people[client%len(people)], n) }
 }
 
-// copied records the lowest number of copies of a post.
+// recordCopies records the lowest number of copies of a post.
 func (b *bench) copied(r reply) {
 	for {
 		fewest := b.fewest.Load()
@@ -140,7 +141,7 @@ func (b *bench) copied(r reply) {
 	}
 }
 
-// reads measures reads of a post and of a home that do not change, each beside its baseline.
+// reads measures reads of an unchanging post and home timeline, each against its baseline.
 func (b *bench) reads(ctx context.Context) error {
 	var baselines []string
 	for _, f := range b.baselines {
@@ -223,7 +224,7 @@ func (b *bench) crowd(ctx context.Context) error {
 	return nil
 }
 
-// apps measures requests as careful apps send them, beside the plain ones.
+// apps measures requests as careful apps send them, compared with plain ones.
 func (b *bench) apps(ctx context.Context) error {
 	keyed := b.costed(overMany("posts with an Idempotency-Key", b.Clients, b.addrs(), by(b.people, func(p person, n int) []byte {
 		return withHeader(writePost(p, n), "Idempotency-Key", rand.Text())

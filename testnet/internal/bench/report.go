@@ -23,8 +23,8 @@ type Line struct {
 	Goal  string        `json:"goal,omitempty"`
 	Met   bool          `json:"met"` // true where there is no goal
 	Note  string        `json:"note,omitempty"`
-	// Refused is the number of requests that were refused, and repeated after the time
-	// that the node asked for.
+	// Refused is the number of requests that were rejected, and retried after the delay that the
+	// node asked for.
 	Refused int `json:"refused,omitempty"`
 }
 
@@ -55,7 +55,7 @@ func (r *Report) rates(s *series, others ...*series) {
 	r.beside(s, others...)
 }
 
-// beside appends what a series is compared with.
+// addComparisons appends the series that a series is compared with.
 func (r *Report) beside(s *series, others ...*series) {
 	for _, f := range others {
 		fm := f.median()
@@ -82,7 +82,7 @@ func (r *Report) clusters(all []*costed, others ...*series) {
 	}
 }
 
-// relate sets the ratio of a line to the median of those of each round, and notes their range.
+// relate sets the ratio of a line to the median of the per-round ratios, and notes their range.
 func (l *Line) relate(of string, own, other []float64) {
 	var ratios []float64
 	for i := range own {
@@ -113,7 +113,7 @@ func (r Report) Met() bool {
 	return true
 }
 
-// Print writes the report for people.
+// Print writes the report in human-readable form.
 func (r Report) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "MEASURED\tVALUE\tUNIT\tP50\tP99\tRATIO\tGOAL\tNOTE")

@@ -70,8 +70,9 @@ func startSimulated(nodes int) (*simulated, error) {
 
 func simulatedID(index int) p2p.NodeID { return p2p.NodeID(fmt.Sprint("node-", index)) }
 
-// formCluster returns the disks of an empty cluster: each founds the same one, and is given the ring
-// of all. Joining would take most of the time, since every node processes every change of the ring.
+// formCluster returns the disks of an empty cluster: each node bootstraps the same cluster, and is
+// given the complete ring. Joining would take most of the time, since every node processes every
+// change of the ring.
 func formCluster(cfg config.Config, nodes int) (disks []*memdb.DB, err error) {
 	cluster := ring.Cluster{ID: "simulated", PartitionBits: uint8(cfg.PartitionBits), Copies: cfg.Copies}
 	all, transports := ring.NewView(cluster), []p2p.Transport{}

@@ -22,7 +22,7 @@ type target struct {
 	nodes      *loadgen.Nodes
 	people     []person    // one for each client; nobody follows them
 	population *population // nil until the mixture needs it
-	foreign    bool        // it is not Grapevine, so only its CPU time tells what it has left to do
+	foreign    bool        // it is not Grapevine, so only its CPU time shows whether it has work left
 }
 
 func newTarget(c Cluster) *target {
@@ -40,13 +40,13 @@ func (t *target) addrs() (out []string) {
 	return out
 }
 
-// costed is a series of requests to a cluster, and what they cost. A round lasts until the nodes
-// are idle again, so that deferred work such as fan-out is counted, and does not slow down what is
-// measured next.
+// costSeries is a series of requests to a cluster, with their cost. A round lasts until the nodes
+// are idle again, so that deferred work such as fan-out is counted, and does not slow down the next
+// measurement.
 type costed struct {
 	*series
-	cpu       []float64 // ms for a request, on all nodes together, by round
-	sustained []float64 // requests a second, until their posts were in the homes and in the search index
+	cpu       []float64 // ms per request, summed over all nodes, by round
+	sustained []float64 // requests per second, timed until their posts were in the home timelines and the search index
 }
 
 func (t *target) costed(s *series) *costed {
@@ -102,14 +102,14 @@ const (
 	// tidyTime is how long after a write nodes prune their logs, and reviewTime how long after a
 	// follow they compare it with its reverse index.
 	tidyTime, reviewTime = 3 * time.Second, 10 * time.Second
-	// idleShare is the part of a core that an idle node uses at most, over idleStep.
+	// idleShare is the largest share of a core that an idle node uses, measured over idleStep.
 	idleShare, idleStep = 0.05, 500 * time.Millisecond
-	// idlePatience bounds the wait for nodes that have other work.
+	// idleTimeout limits the wait for nodes that have other work.
 	idlePatience = 30 * time.Second
 )
 
-// awaitIdle waits until the nodes have settled, and then been idle for a time. It returns the seconds
-// of CPU time that they had used when they became so.
+// awaitIdle waits until the nodes have settled, and then been idle for a time. It returns the
+// seconds of CPU time that they had used when they became idle.
 func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
 	if err := t.settled(ctx); err != nil {
 		return 0, err
@@ -117,11 +117,12 @@ func (t *target) awaitIdle(ctx context.Context, lasting time.Duration) (cpu floa
 	return t.quiet(ctx, lasting)
 }
 
-// quiet is awaitIdle for nodes that have settled. Asking them again would cost as much as dozens of posts.
+// quiet is awaitIdle for nodes that have already settled. Querying them again would cost as much as
+// dozens of posts.
 func (t *target) quiet(ctx context.Context, lasting time.Duration) (cpu float64, err error) {
 	begun, patience := time.Now(), idlePatience
 	if t.foreign {
-		patience *= 20 // nothing has waited for its backlog
+		patience *= 20 // its backlog has not been waited for
 	}
 	for since, last := begun, math.Inf(-1); err == nil; err = loadgen.Pause(ctx, idleStep) {
 		var now float64
@@ -151,7 +152,7 @@ func pending(ctx context.Context, url string) (sum float64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	request.Header.Set("Accept-Encoding", "identity") // what it costs the node is counted with the posts
+	request.Header.Set("Accept-Encoding", "identity") // the node's cost of this request is counted with the posts
 	reply, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return 0, err

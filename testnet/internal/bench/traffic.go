@@ -23,14 +23,15 @@ import (
 	"grapevine/testnet/internal/dataset"
 )
 
-// TrafficVariable is the environment variable that has a TrafficConfig, as JSON, for the test
+// TrafficVariable is the environment variable that passes a TrafficConfig, as JSON, to the test
 // binary of this package. Virtual time exists only in tests.
 const TrafficVariable = "GRAPEVINE_TRAFFIC"
 
-// TrafficConfig configures a count of what requests send between the nodes of a simulated cluster.
+// TrafficConfig configures a count of the messages that requests cause between the nodes of a
+// simulated cluster.
 type TrafficConfig struct {
 	Sizes    []int // of the clusters
-	Rate     int   // requests a second, to the whole cluster
+	Rate     int   // requests per second, to the whole cluster
 	Requests int   // of the mixture; each kind alone gets a tenth
 	Kinds    bool  // also count each kind alone
 	Accounts int
@@ -58,7 +59,7 @@ const (
 	warmHomeRow = "home, warm"
 )
 
-// aftermath is how long a write causes messages.
+// aftermath is how long a write keeps causing messages.
 const aftermath = reviewTime + 2*time.Second
 
 // CountTraffic counts on a new cluster of one size. It must be called in a testing/synctest bubble.
@@ -118,7 +119,7 @@ type meter struct {
 	random     *rand.Rand
 }
 
-// visitor is a request of a member, and the node that gets it.
+// plannedRequest is a member's request, and the node that receives it.
 type visitor struct {
 	user, node int
 	kind       kind
@@ -195,7 +196,7 @@ func (m *meter) send(requests []visitor) (trips []float64, err error) {
 	return trips, err
 }
 
-// idle returns what the nodes send in the time aftermath without requests.
+// idle returns what the nodes send during the period aftermath without requests.
 func (m *meter) idle() map[string]simnet.Volume {
 	m.cluster.net.ResetTraffic()
 	time.Sleep(aftermath)
@@ -217,7 +218,7 @@ func (m *meter) traffic(what string, sent, idle map[string]simnet.Volume, n floa
 	return t
 }
 
-// PrintTraffic writes a table for people.
+// PrintTraffic writes a human-readable table.
 func PrintTraffic(w io.Writer, all []Traffic) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODES\tREQUEST\tMESSAGES\tBYTES\tROUND TRIPS\tAT MOST\tMESSAGES BY PROTOCOL")

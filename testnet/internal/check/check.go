@@ -23,10 +23,10 @@ import (
 type Config struct {
 	Nodes *loadgen.Nodes // all owners of the data, running
 	Data  *Data
-	// Operator is the operator token: nodes show digests of their data to operators alone.
+	// Operator is the operator token: nodes show digests of their data only to operators.
 	Operator string
-	// Sample is the number of users to check, drawn by Seed. 0 means all of up to
-	// WholeUpTo users, and WholeUpTo/5 of more.
+	// Sample is the number of users to check, chosen by Seed. 0 means all users if there are at
+	// most WholeUpTo, and otherwise WholeUpTo/5.
 	Sample  int
 	Seed    uint64
 	Timeout time.Duration // for convergence, and again for the answers
@@ -43,7 +43,7 @@ type Report struct {
 	Partitions    int           `json:"partitions"`
 	Disagreements []string      `json:"disagreements,omitempty"` // of owners, by partition
 	ConvergedIn   time.Duration `json:"converged_in_ns"`
-	Users         int           `json:"users"`   // asked about
+	Users         int           `json:"users"`   // checked
 	Known         int           `json:"known"`   // in the model
 	Answers       int           `json:"answers"` // compared: users x lists x nodes
 	Mismatches    []Mismatch    `json:"mismatches,omitempty"`
@@ -52,7 +52,7 @@ type Report struct {
 
 // Mismatch is a wrong answer.
 type Mismatch struct {
-	Node   int    `json:"node"` // index of the node asked, from 1
+	Node   int    `json:"node"` // index of the queried node, from 1
 	User   string `json:"user"`
 	What   string `json:"what"` // one of model.Lists
 	Detail string `json:"detail"`
@@ -68,7 +68,7 @@ func (r Report) OK() bool { return len(r.Disagreements) == 0 && len(r.Mismatches
 // shown is the maximum number of faults of each kind that Print lists.
 const shown = 10
 
-// Print writes the report for people.
+// Print writes the report in human-readable form.
 func (r Report) Print(w io.Writer) {
 	if len(r.Disagreements) == 0 {
 		fmt.Fprintf(w, "converged: all owners of %d partitions hold equal state (after %s)\n", r.Partitions, r.ConvergedIn.Round(time.Millisecond))
@@ -130,7 +130,7 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 	return r, ctx.Err()
 }
 
-// question is one list of one user, asked of one node.
+// question is a query to one node for one list of one user.
 type question struct {
 	node  *loadgen.Node
 	user  *user
@@ -184,7 +184,7 @@ func (c Config) compare(ctx context.Context, qs []question, add func(int)) (bad 
 			return nil
 		})
 	}
-	_ = group.Wait() // the questions have the errors
+	_ = group.Wait() // errors are recorded in the questions
 	for _, q := range qs {
 		if q.wrong != "" {
 			bad = append(bad, q)

@@ -26,7 +26,7 @@ func (quiet) Done()   {}
 
 func visitor(_, username string) bool { return username == sample.Visitor }
 
-// inVillage runs a test on a cluster that has the village loaded, in virtual time.
+// withSampleData runs a test on a cluster that has the sample data loaded, in virtual time.
 func inVillage(t *testing.T, test func(t *testing.T, c *nodetest.Cluster, cfg Config)) {
 	t.Helper()
 	dir := t.TempDir()
@@ -148,7 +148,7 @@ func TestAFollowThatIsMissingOrForeignIsDetected(t *testing.T) {
 		if err := magda.account.As(at).Unfollow(t.Context(), magda.id, page.Items[0].ID); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(5 * time.Second) // virtual: until fan-out has removed the follower, that answer is right
+		time.Sleep(5 * time.Second) // virtual time; that answer is correct until fan-out has removed the follower
 		var what []string
 		for _, m := range cfg.verdict(t).Mismatches {
 			if m.User == "magda" || m.User == page.Items[0].Username {

@@ -79,7 +79,7 @@ func disagreement(seen map[string]client.Partition, nodes int) string {
 
 func short(id string) string { return id[max(0, len(id)-8):] }
 
-// look queries all nodes concurrently for their partitions, with the operator token.
+// fetchViews queries all nodes concurrently for their partitions, with the operator token.
 func look(ctx context.Context, nodes *loadgen.Nodes, operator string) (views, error) {
 	seen := views{}
 	var mu sync.Mutex
@@ -103,7 +103,7 @@ func look(ctx context.Context, nodes *loadgen.Nodes, operator string) (views, er
 	return seen, group.Wait()
 }
 
-// again is the pause before a retry.
+// retryDelay is the pause before a retry.
 const again = 250 * time.Millisecond
 
 // Converge polls the owners of the data until nothing disagrees or the time is over, and

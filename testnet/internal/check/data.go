@@ -32,7 +32,7 @@ func NewData(loads []Load, guest func(kind, username string) bool) (*Data, error
 	d.model.PageSize = social.MaxPage
 	guests := map[string]bool{}
 	d.model.Guest = func(id, name string) bool {
-		// A second account with the name of a loaded one is a fault, and no guest.
+		// A second account with the name of a loaded one is a fault, not a guest.
 		return guests[id] || d.users[id] == nil && !d.names[name]
 	}
 	for _, l := range loads {
@@ -56,7 +56,7 @@ func NewData(loads []Load, guest func(kind, username string) bool) (*Data, error
 		for i, p := range l.Data.Posts {
 			if id, ok := l.Done.Posts[i]; ok {
 				post := social.Post{ID: id, Author: l.Done.Users[p.Author].ID, Text: p.Text, Visibility: social.Public}
-				post.ReplyTo = l.Done.Posts[p.ReplyTo] // none if that was refused
+				post.ReplyTo = l.Done.Posts[p.ReplyTo] // empty if the parent was rejected
 				d.model.Post(post)
 			}
 		}

@@ -52,8 +52,8 @@ func BuildCommit(ctx context.Context, commit, binary string) (id string, err err
 	return id, nil
 }
 
-// sourceOf returns a directory with the files of a commit. It is the same each time, or Go's build
-// cache would not recognize them.
+// sourceOf returns a directory with the files of a commit. The path is always the same, since
+// otherwise Go's build cache would not recognize them.
 func sourceOf(ctx context.Context, id string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -74,14 +74,14 @@ func sourceOf(ctx context.Context, id string) (string, error) {
 	if err := checkOut(ctx, id, partial); err != nil {
 		return "", err
 	}
-	if err := os.Rename(partial, source); err != nil && !errors.Is(err, fs.ErrExist) { // else another run was first
+	if err := os.Rename(partial, source); err != nil && !errors.Is(err, fs.ErrExist) { // ErrExist means that another run was first
 		return "", fmt.Errorf("cluster: %w", err)
 	}
 	return source, nil
 }
 
-// checkOut writes the files of a commit to an empty directory. An index of its own leaves
-// that of the repository alone.
+// checkOut writes the files of a commit to an empty directory. It uses a separate Git index, so
+// that the repository's own is untouched.
 func checkOut(ctx context.Context, commit, dir string) error {
 	repository, err := exec.CommandContext(ctx, "git", "rev-parse", "--absolute-git-dir").Output()
 	if err != nil {

@@ -29,7 +29,7 @@ type Cluster struct {
 	wait   sync.WaitGroup // a goroutine for each child
 }
 
-// Bounds of waiting.
+// Timeouts and retry limits.
 const (
 	readyTimeout = 60 * time.Second
 	stopTimeout  = 10 * time.Second
@@ -42,9 +42,9 @@ var (
 	ErrNotRunning = errors.New("no testnet is running here")
 )
 
-// Create prepares dir for a testnet, with a new secret unless there is one. exited, which
-// may be nil, is called when a child process ends. Create returns ErrLiving if a testnet
-// is running there.
+// Create prepares dir for a testnet, with a new secret unless there is one. exited, which may be
+// nil, is called when a child process ends. Create returns ErrRunning if a testnet is running
+// there.
 func Create(dir, binary string, exited func(index int, err error)) (*Cluster, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("cluster: %w", err)
@@ -96,8 +96,8 @@ func ensureSecret(path string) error {
 // Dir is the run directory.
 func (c *Cluster) Dir() string { return c.dir }
 
-// Start starts the nodes that the directory already has, and new ones up to n, one after
-// another. The first founds the cluster, the others join.
+// Start starts the nodes that the directory already has, and new ones up to n, one after another.
+// The first bootstraps the cluster, and the others join.
 func (c *Cluster) Start(ctx context.Context, n int, progress func(Node)) error {
 	s, err := c.State()
 	if err != nil {

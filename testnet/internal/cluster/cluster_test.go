@@ -18,8 +18,8 @@ import (
 	"time"
 )
 
-// TestMain lets the test program also act as a fake node, which accepts a node's flags,
-// stores the cuts it is told in its data directory, and serves until SIGTERM.
+// TestMain lets the test program also act as a fake node, which accepts a node's flags, stores the
+// list of blocked peers that it receives in its data directory, and serves until SIGTERM.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "node" {
 		if err := fakeNode(os.Args[2:]); err != nil {
@@ -181,7 +181,7 @@ func TestANodeThatFailsToStartShowsItsLog(t *testing.T) {
 	}
 }
 
-// cuts returns what each node was told to be cut off from.
+// cuts returns the blocked peers that each node received.
 func cuts(t *testing.T, c *Cluster) []string {
 	t.Helper()
 	var out []string

@@ -60,7 +60,7 @@ func (c *Cluster) Partition(ctx context.Context, groups [][]int) error {
 	return errors.Join(err, c.cut(ctx))
 }
 
-// cut tells every running node which nodes it is cut off from.
+// cut sends every running node the list of nodes that it is cut off from.
 func (c *Cluster) cut(ctx context.Context) error {
 	s, err := c.State()
 	if err != nil {

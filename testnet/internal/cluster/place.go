@@ -60,7 +60,7 @@ func (c *Cluster) AwaitExit(node Node, timeout time.Duration) error {
 	return node.Process.await(timeout)
 }
 
-// Retire records that a node whose process has ended has left the cluster for good.
+// Retire records that a node whose process has ended has left the cluster permanently.
 func (c *Cluster) Retire(index int) error {
 	return c.update(func(s *State) error {
 		if index < 1 || index > len(s.Nodes) {

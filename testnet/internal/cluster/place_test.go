@@ -105,7 +105,7 @@ func TestANodeThatHasLeftStaysAwayAndNobodyJoinsIt(t *testing.T) {
 	}
 }
 
-// elsewhere places all nodes on another address of loopback, and counts.
+// elsewhere places all nodes on another loopback address, and counts the calls of Enter.
 type elsewhere struct {
 	mu      sync.Mutex
 	entered []int

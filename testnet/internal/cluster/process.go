@@ -26,7 +26,7 @@ func identify(pid int) Process {
 	return Process{PID: pid, Begun: stat(pid).Starttime}
 }
 
-// stat returns what /proc says of a process, or zeros if it is not there.
+// stat returns the /proc statistics of a process, or zeros if it does not exist.
 func stat(pid int) (s procfs.ProcStat) {
 	if p, err := procfs.NewProc(pid); err == nil {
 		s, _ = p.Stat()
@@ -90,7 +90,8 @@ func spawn(binary string, node Node, args []string, log, out string) (*child, er
 	}
 	defer outFile.Close()
 	cmd := exec.Command(binary, args...)
-	// Not flags, which earlier builds would refuse. A few accounts make all the load.
+	// Use variables, since earlier builds would reject the flags. A few accounts generate all the
+	// load.
 	cmd.Env = append(os.Environ(), fmt.Sprintf("GRAPEVINE_NAME=node%d", node.Index), "GRAPEVINE_S3="+node.S3, "GRAPEVINE_POSTS_PER_MINUTE=0")
 	cmd.Stdout, cmd.Stderr = outFile, logFile
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -33,7 +33,7 @@ type Node struct {
 	P2P     string  `json:"p2p"`
 	Gossip  string  `json:"gossip"`
 	S3      string  `json:"s3,omitempty"`
-	Gone    bool    `json:"gone,omitempty"` // it has left the cluster for good
+	Gone    bool    `json:"gone,omitempty"` // it has left the cluster permanently
 }
 
 // URL is the base of the node's API.
@@ -47,7 +47,7 @@ func (s State) running() bool {
 	return len(s.Living()) > 0
 }
 
-// Living returns the running nodes.
+// RunningNodes returns the running nodes.
 func (s State) Living() []Node {
 	var living []Node
 	for _, n := range s.Nodes {

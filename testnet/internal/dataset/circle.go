@@ -8,9 +8,9 @@ import (
 )
 
 // Circle returns a dataset of n users, each of whom follows exactly follows others, which must be
-// fewer than n. They stand for the best connected users of graph, and follow those whom they follow
-// there. What graph lacks is drawn at random, so an empty one yields a generated graph of the same
-// shape. Usernames begin with kind. Equal arguments give equal results.
+// fewer than n. They correspond to the best connected users of graph, and keep their follows from
+// it. Whatever graph lacks is drawn at random, so an empty one yields a generated graph of the same
+// shape. Usernames begin with kind. The result is deterministic.
 func Circle(graph *Dataset, kind string, n, follows int) *Dataset {
 	followed := make([][]int, max(len(graph.Users), n))
 	for _, f := range graph.Follows {

@@ -55,8 +55,8 @@ func (d *Dataset) Fingerprint() (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// Password returns the password of a user of the dataset. It contains the kind, so that a
-// log-in fails if the account belongs to another dataset.
+// Password returns the password of a user of the dataset. It contains the kind, so that a login
+// fails if the account belongs to another dataset.
 func (d *Dataset) Password(user int) string {
 	return "testnet-" + d.Kind + "-" + d.Users[user].Username
 }

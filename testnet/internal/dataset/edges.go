@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// edgePrefix begins the usernames of people read from edges.
+// edgePrefix is the prefix of the usernames of users read from edges.
 const edgePrefix = "fb_"
 
 // readEdges reads an undirected graph of users, one edge `u v` a line, where u and v are

@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// maxLine bounds a line of posts.ndjson, in bytes.
+// maxLine is the maximum length of a line of posts.ndjson, in bytes.
 const maxLine = 1 << 20
 
-// maxUsername is the API's bound on a username.
+// maxUsername is the API's maximum length of a username.
 const maxUsername = 32
 
 var errLateReply = errors.New("reply_to does not refer to an earlier line")

@@ -18,11 +18,10 @@ func (a Account) As(c *client.Client) *client.Client {
 	return c.With(client.WithToken(a.Token), client.WithSession(""))
 }
 
-// Patience is how long a request is sent to other nodes, again and again, if none can
-// serve it.
+// RetryTimeout is how long a request is retried on other nodes if none can serve it.
 const Patience = 30 * time.Second
 
-// abandoned is a little longer than the service reserves a username for a sign-up whose
+// reservationTimeout is a little longer than the service reserves a username for a sign-up whose
 // node died before it created the account.
 const abandoned = 75 * time.Second
 

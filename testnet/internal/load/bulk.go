@@ -17,20 +17,20 @@ import (
 	"grapevine/testnet/internal/dataset"
 )
 
-// BulkFrom is how many things a dataset has at least to be loaded in bulk. Fewer come as people
-// make them, one by one and at all nodes.
+// BulkThreshold is the number of items from which a dataset is loaded in bulk. Smaller ones are
+// loaded as users would create them: one by one, through all nodes.
 const BulkFrom = 5000
 
-// part is a kind of things, each of which is a line of a file.
+// part is one kind of item in a dataset. Each item is a line of a file.
 type part struct {
 	what string
 	of   int
 	line func(i int) any
-	note func(i int, l social.BulkLine) error // what became of one
+	note func(i int, l social.BulkLine) error // records the result of one item
 }
 
-// InBulk loads a dataset by POST /v1/bulk, for which it needs the operator token. It may be
-// repeated: what is there stays as it is.
+// InBulk loads a dataset by POST /v1/bulk, for which it needs the operator token. It is idempotent:
+// existing data is left unchanged.
 func InBulk(ctx context.Context, cfg Config, operator string) ([]Phase, error) {
 	var phases []Phase
 	for _, p := range []part{cfg.userLines(), cfg.followLines(), cfg.postLines(time.Now())} {
@@ -49,7 +49,7 @@ func InBulk(ctx context.Context, cfg Config, operator string) ([]Phase, error) {
 }
 
 func (c Config) userLines() part {
-	cheap := users.Cost{Memory: 8, Time: 1, Threads: 1} // the passwords are no secret
+	cheap := users.Cost{Memory: 8, Time: 1, Threads: 1} // the passwords are not secret
 	return part{"users", len(c.Data.Users), func(i int) any {
 		u := c.Data.Users[i]
 		return social.BulkUser{
@@ -95,7 +95,7 @@ func (c Config) inBulk(ctx context.Context, operator string, p part) (Phase, err
 	defer meter.Done()
 	start := time.Now()
 	var done social.BulkDone
-	var wrong error // with the data, so that other nodes refuse it too
+	var wrong error // an error in the data, which other nodes would reject too
 	err := loadgen.Insist(ctx, Patience, func() (err error) {
 		for _, node := range c.Nodes.Order() {
 			file := p.file(meter)
@@ -104,7 +104,7 @@ func (c Config) inBulk(ctx context.Context, operator string, p part) (Phase, err
 					wrong = p.note(l.Line-1, l)
 				}
 			})
-			_ = file.Close() // ends what writes to it, if the node has not read to the end
+			_ = file.Close() // stops the writer, if the node has not read to the end
 			if err == nil && !done.Complete {
 				err = errors.New(done.Detail)
 			}

@@ -25,8 +25,8 @@ type Header struct {
 	Fingerprint string `json:"fingerprint"`
 }
 
-// line is any further line: a created user, a created chunk of follows, or a post that
-// was created or refused for good. The numbers are indices in the dataset.
+// line is any further line: a created user, a created chunk of follows, or a post that was created
+// or permanently rejected. The numbers are indices in the dataset.
 type line struct {
 	User    *int   `json:"user,omitempty"`
 	Token   string `json:"token,omitempty"`
@@ -129,7 +129,7 @@ func ReadJournal(dir, kind string) (Done, bool, error) {
 // Kinds lists the kinds of dataset that have a journal in dir.
 func Kinds(dir string) ([]string, error) {
 	pattern := filepath.Base(JournalPath(dir, "*"))
-	names, err := fs.Glob(os.DirFS(filepath.Clean(dir)), pattern) // dir is no pattern
+	names, err := fs.Glob(os.DirFS(filepath.Clean(dir)), pattern) // dir must not be treated as a pattern
 	if err != nil {
 		return nil, err
 	}

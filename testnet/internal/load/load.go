@@ -181,7 +181,7 @@ func (l *loader) post(ctx context.Context, i int, reply posted) (made posted, er
 	return made, err
 }
 
-// refusal reports whether a status rejects one post for good. The load continues with the
+// refusal reports whether a status rejects one post permanently. The load continues with the
 // others.
 func refusal(status int) bool {
 	return slices.Contains([]int{http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}, status)
@@ -193,9 +193,9 @@ func (l *loader) account(user int) Account {
 	return l.accounts[user]
 }
 
-// as calls fn with a user's account. If the token is no longer valid, it logs in and calls fn
-// once more. Fn then takes a 401 as a reason to ask another node, as also says: one on the
-// other side of a network split does not know an account that was made on this one.
+// as calls fn with a user's account. If the token is no longer valid, it logs in and calls fn once
+// more, with 401 in also, so that fn retries a 401 on another node: a node on the other side of a
+// network split does not know an account that was made on this side.
 func (l *loader) as(ctx context.Context, user int, fn func(who Account, also ...int) error) error {
 	err := fn(l.account(user))
 	if client.StatusOf(err) != http.StatusUnauthorized {
@@ -248,8 +248,7 @@ func (r *run) refuse() {
 	r.meter.Add(1)
 }
 
-// each distributes the items, in order, to workers that call act. It stops at the first
-// error.
+// each distributes the items, in order, to workers that call do. It stops at the first error.
 func (r *run) each(ctx context.Context, items []int, act func(context.Context, int) error) (Phase, error) {
 	defer r.meter.Done()
 	start := time.Now()

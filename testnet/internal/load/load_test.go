@@ -76,7 +76,7 @@ func (c cluster) done(t *testing.T) load.Phase {
 	return phases[2]
 }
 
-// everyPost returns all posts, after counting everything that there is.
+// everyPost checks the counts of all data, and returns all posts.
 func (c cluster) everyPost(t *testing.T) (all []social.Post) {
 	t.Helper()
 	c.Before, c.After = nil, nil
@@ -205,7 +205,7 @@ func TestOtherDataOfTheSameKindIsRefused(t *testing.T) {
 
 func TestARefusedPostIsReportedAndDoesNotStopTheOthers(t *testing.T) {
 	inCluster(t, 1, func(t *testing.T, c cluster) {
-		c.data.Posts[0].Text = strings.Repeat("too long ", 1000) // others answer it
+		c.data.Posts[0].Text = strings.Repeat("too long ", 1000) // other posts reply to it
 		if got := c.done(t); got.Refused != 1 || got.Done != len(c.data.Posts)-1 {
 			t.Errorf("posts: %+v", got)
 		}
@@ -258,7 +258,7 @@ func TestANameWhoseSignUpWasCutShortIsTakenOnceTheServiceGivesItFree(t *testing.
 			if r.Method == http.MethodPost && r.URL.Path == "/v1/users" {
 				signUps++
 			}
-			if signUps < 3 { // there is a claim to the name, and no account
+			if signUps < 3 { // the name is claimed, but there is no account
 				w.WriteHeader(map[bool]int{true: http.StatusUnauthorized, false: http.StatusConflict}[r.URL.Path == "/v1/sessions"])
 			}
 			return signUps < 3
@@ -270,7 +270,7 @@ func TestANameWhoseSignUpWasCutShortIsTakenOnceTheServiceGivesItFree(t *testing.
 	})
 }
 
-// A large dataset comes in three requests, and is the same to those who check it.
+// A large dataset is loaded in three requests, and looks the same to a check.
 func TestDataThatComesInBulkIsLoadedOnceThoughAnswersAreLost(t *testing.T) {
 	inCluster(t, 3, func(t *testing.T, c cluster) {
 		c.After = func(n int, r *http.Request, body string) (string, bool) {

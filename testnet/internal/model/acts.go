@@ -12,7 +12,7 @@ import (
 	"grapevine/services/social"
 )
 
-// acts are the actions of users, with their relative frequency.
+// actions are the actions of users, with their relative frequency.
 var acts = []struct {
 	odds int
 	play func(p *Player, ctx context.Context, user, other string) error
@@ -128,13 +128,13 @@ func (p *Player) answers(ctx context.Context, user, other string) error {
 	}
 	to := p.somePost()
 	if w := p.Model.written(to); w != nil && w.id != to {
-		to = w.id // a reply to a repost answers the original
+		to = w.id // a reply to a repost replies to the original
 	}
 	_, err := p.post(ctx, user, client.NewPost{Text: p.text(other), ReplyTo: to})
 	return err
 }
 
-// seen returns a random post that a user may see, or the original if that is a repost. It
+// visiblePost returns a random post that a user may see, or the original if that is a repost. It
 // returns nil if the random post is hidden; other tests cover those.
 func (p *Player) seen(user string) *post {
 	if len(p.made) == 0 {
@@ -237,7 +237,7 @@ func (p *Player) update(ctx context.Context, id string, patch client.UserPatch) 
 			for _, other := range waiting {
 				p.Model.Follow(other, u.id)
 			}
-			time.Sleep(consequenceTime) // the next act may rely on these follows
+			time.Sleep(consequenceTime) // the next action may rely on these follows
 		}
 	})
 }
@@ -273,7 +273,7 @@ func (p *Player) reads(ctx context.Context, user, _ string) error {
 		if err != nil {
 			return err
 		}
-		if got := fmt.Sprint(shownViews(shown)); got != want { // no status, so do tries again
+		if got := fmt.Sprint(shownViews(shown)); got != want { // the error has no status, so do retries
 			return fmt.Errorf("inbox of %s:\n got %s\nwant %s", user, got, want)
 		}
 		return c.ReadNotifications(ctx, shown[at].ID)

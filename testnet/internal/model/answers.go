@@ -9,8 +9,8 @@ import (
 	"grapevine/services/social"
 )
 
-// where returns the ids of the posts that a viewer may see and keep selects, newest
-// first. It selects among the given posts only, if any.
+// where returns the ids of the posts that a viewer may see and that keep accepts, newest first. If
+// among is given, only those posts are considered.
 func (m *Model) where(viewer string, keep func(p *post) bool, among ...set) []string {
 	var ids []string
 	consider := func(p *post) {
@@ -51,7 +51,7 @@ func (m *Model) by(viewer, author string) []string {
 	return m.where(viewer, func(*post) bool { return true }, m.authored[author])
 }
 
-// public returns the public posts that keep selects, without those that the viewer mutes.
+// public returns the public posts that keep accepts, without those that the viewer mutes.
 func (m *Model) public(viewer string, keep func(p *post) bool) []string {
 	return m.where(viewer, func(p *post) bool {
 		return p.visibility == social.Public && p.repostOf == "" && m.unmuted(viewer, p.id) && keep(p)
@@ -72,8 +72,8 @@ func (m *Model) mentioning(viewer string) []string {
 	})
 }
 
-// found returns the posts that contain a word, sorted by id, since the model does not
-// rank by relevance.
+// searchPosts returns the posts that contain a word, sorted by id, since the model does not rank by
+// relevance.
 func (m *Model) found(viewer, word string) []string {
 	ids := m.where(viewer, func(p *post) bool {
 		followed := p.author == viewer || viewer != "" && m.users[viewer].follows[p.author]
@@ -84,8 +84,8 @@ func (m *Model) found(viewer, word string) []string {
 	return ids
 }
 
-// above returns the posts above a post in its thread, the most distant first. It stops at
-// the first one that the viewer may not see.
+// ancestors returns the posts above a post in its thread, the most distant first. It stops at the
+// first one that the viewer may not see.
 func (m *Model) above(viewer, id string) []string {
 	var up []string
 	for p := m.posts[id]; p.replyTo != "" && m.sees(viewer, p.replyTo); p = m.posts[p.replyTo] {
@@ -95,8 +95,8 @@ func (m *Model) above(viewer, id string) []string {
 	return up
 }
 
-// below returns the replies to a post and to its replies, depth first. It leaves out
-// replies that the viewer may not or does not want to see, with everything below them.
+// descendants returns the replies to a post and to its replies, depth first. It omits replies that
+// the viewer may not or does not want to see, with everything below them.
 func (m *Model) below(viewer, id string) []string {
 	var down []string
 	for _, reply := range m.replies(id) {
@@ -118,7 +118,7 @@ func (m *Model) replies(id string) []string {
 	return ids
 }
 
-// count returns how many of some users are not suspended.
+// count returns how many of the given users are not suspended.
 func (m *Model) count(users []string) int {
 	return len(slices.DeleteFunc(users, func(id string) bool { return m.users[id].suspended }))
 }

@@ -11,7 +11,7 @@ import (
 	"grapevine/services/social"
 )
 
-// operator stands for a user whose token is the operator's.
+// operator is the pseudo-user that has the operator token.
 const operator = "operator"
 
 // Moderate lets the player act as a moderator, too, with the operator token.
@@ -20,13 +20,13 @@ func (p *Player) Moderate(token string) { p.tokens[operator] = token }
 // active returns the users who are not suspended.
 func (m *Model) active() []string { return m.those(func(u *user) bool { return !u.suspended }) }
 
-// withheld reports whether moderators keep what an account does from a viewer.
+// withheld reports whether moderation hides an account's activity from a viewer.
 func (m *Model) withheld(viewer, account string) bool {
 	u := m.users[account]
 	return viewer != account && (u.suspended || u.silenced && (viewer == "" || !m.users[viewer].follows[account]))
 }
 
-// moderates performs an action, if the player may.
+// moderates performs a moderator action, if the player is allowed to.
 func (p *Player) moderates(ctx context.Context, n social.NewAction, done func()) error {
 	if p.tokens[operator] == "" {
 		return nil
@@ -59,7 +59,7 @@ func (p *Player) restricts(ctx context.Context, id, _ string) error {
 	}, func() {})
 }
 
-// censors removes a post of a user, or marks it.
+// moderatesPost removes a post of a user, or marks it as sensitive.
 func (p *Player) censors(ctx context.Context, user, _ string) error {
 	id, ok := p.own(user)
 	switch {
@@ -75,7 +75,7 @@ func (p *Player) protects(ctx context.Context, user, _ string) error {
 	return p.update(ctx, user, client.UserPatch{Locked: new(p.rand.IntN(3) > 0), Unsearchable: new(p.rand.IntN(3) == 0)})
 }
 
-// apply makes a user follow another or, if that is locked, ask to.
+// requestFollow makes a user follow another or, if that account is locked, request to.
 func (m *Model) apply(user, other string) {
 	if !m.users[other].locked || m.users[user].follows[other] {
 		m.Follow(user, other)
@@ -126,15 +126,15 @@ func (m *Model) muteThread(user string, w *post) {
 	}
 }
 
-// dislikes reports whether a post of another has the word that a user mutes.
+// mutesWordIn reports whether another user's post contains the word that a user mutes.
 func (u *user) dislikes(p *post) bool {
 	return u.mutedWord != "" && p.author != u.id && slices.Contains(strings.Fields(p.text()), u.mutedWord)
 }
 
-// options are those of every poll.
+// options are the options of every poll.
 var options = []string{"red", "white", "none"}
 
-// asks makes a post with a poll and a warning, which quotes another if it can.
+// postsPoll creates a post with a poll and a warning, which quotes another post if it can.
 func (p *Player) asks(ctx context.Context, user, other string) error {
 	in := client.NewPost{Text: p.text(other), ContentWarning: "wine", Poll: &social.NewPoll{Options: options, EndsAt: time.Now().AddDate(1, 0, 0)}}
 	if w := p.seen(user); w != nil && w.visibility == social.Public {

@@ -32,13 +32,13 @@ func (m *Model) titles(user string) []string {
 	return out
 }
 
-// listed returns the timeline of a list: the posts of its members that the owner may see
-// and has not muted.
+// listTimeline returns the timeline of a list: the posts of its members that the owner may see and
+// has not muted.
 func (m *Model) listed(owner string, l *list) []string {
 	return m.where(owner, func(p *post) bool { return l.members[p.author] && m.unmuted(owner, p.id) })
 }
 
-// heard returns the messages of a channel, newest first, without those of authors whom
+// channelMessages returns the messages of a channel, newest first, without those of authors whom
 // the viewer mutes or a block hides.
 func (m *Model) heard(viewer, channel string) []string {
 	var out []string
@@ -50,9 +50,9 @@ func (m *Model) heard(viewer, channel string) []string {
 	return out
 }
 
-// trends returns the top trending hashtags. The score compares the number of authors who
-// use a tag with the number that is usual. In a network younger than the window that is
-// one in seven days for every tag.
+// trends returns the top trending hashtags. The score compares the number of authors who use a tag
+// with the usual number. In a network younger than the window, that is one in seven days for every
+// tag.
 func (m *Model) trends() []string {
 	posts, authors := map[string]int{}, map[string]set{}
 	for _, p := range m.posts {
@@ -78,7 +78,7 @@ func (m *Model) trends() []string {
 	return trending(all[:min(len(all), social.MaxPage)])
 }
 
-// trending returns the fields that are compared of trending hashtags.
+// trending returns the compared fields of trending hashtags.
 func trending(tags []social.TrendingTag) []string {
 	var out []string
 	for _, t := range tags {
@@ -87,7 +87,7 @@ func trending(tags []social.TrendingTag) []string {
 	return out
 }
 
-// typed returns the users whose username, or a word of whose display name, begins with
+// usersByPrefix returns the users whose username, or a word of whose display name, begins with
 // prefix. They are sorted by id, since the model does not rank by relevance.
 func (m *Model) typed(viewer, prefix string) []string {
 	found := set{}

@@ -1,6 +1,6 @@
-// Package model is the whole social network as one small program in memory, without
-// replicas and caches: the one model of right answers. A player applies the same actions to the model and,
-// through the HTTP API, to a cluster. Once the cluster is idle, every answer of every
+// Package model is the reference model of the social network: one small in-memory program without
+// replicas or caches, which defines the correct answers. A player applies the same actions to the
+// model and, through the HTTP API, to a cluster. Once the cluster is idle, every answer of every
 // node must equal the model's.
 package model
 
@@ -29,7 +29,7 @@ type user struct {
 
 	silenced, suspended  bool
 	locked, unsearchable bool
-	applied              set            // locked users whom this one asks to follow
+	applied              set            // locked users whom this one has requested to follow
 	mutedThreads         map[string]int // with the number of notifications when each was muted
 	mutedWord            string
 	followedTags         set
@@ -41,7 +41,7 @@ type post struct {
 	texts                         []string // all versions, oldest first
 	visibility                    social.Visibility
 	mentions                      []string
-	to                            []string          // who sees a followers-only post without following
+	to                            []string          // users who see a followers-only post without following
 	answered                      string            // the author of replyTo
 	named                         map[string]told   // notifications of users who are no longer mentioned
 	likes                         set               // ids of users
@@ -62,15 +62,14 @@ func (p *post) tags() []string { return social.Tags(p.text()) }
 type Model struct {
 	users map[string]*user
 	posts map[string]*post
-	// authored has the ids of posts by author.
+	// authored holds the ids of posts by author.
 	authored map[string]set
 	ghosts   set                  // titles of lists that may have been created
 	said     map[string][]message // by channel, oldest first
 	tick     int                  // number of notifications so far
-	// PageSize is that of the lists that are read from nodes.
+	// PageSize is the page size for reading lists from nodes.
 	PageSize int
-	// Guest, if not nil, reports whether an account is one of which nothing is expected:
-	// no list of the Model has it.
+	// Guest, if not nil, reports whether an account is ignored: no list of the Model contains it.
 	Guest func(id, name string) bool
 }
 
@@ -92,7 +91,7 @@ func (m *Model) SignUp(u social.User) {
 	}
 }
 
-// named returns the ids of the users that a text mentions.
+// mentionedUsers returns the ids of the users that a text mentions.
 func (m *Model) named(text string) []string {
 	names := mentioned(text)
 	if len(names) == 0 {
@@ -101,8 +100,8 @@ func (m *Model) named(text string) []string {
 	return m.those(func(u *user) bool { return slices.Contains(names, u.name) })
 }
 
-// readers returns the ids of the users that a post mentions. If it is a direct answer to a
-// direct post, these include the people of that conversation.
+// readers returns the ids of the users that a post mentions. For a direct reply to a direct post,
+// these include the participants of that conversation.
 func (m *Model) readers(p social.Post) []string {
 	named, to := m.named(p.Text), m.posts[p.ReplyTo]
 	if p.Visibility != social.Direct || to == nil || to.visibility != social.Direct {
@@ -114,8 +113,9 @@ func (m *Model) readers(p social.Post) []string {
 	})
 }
 
-// audience returns the visibility of a new post and the ids of those whom it is addressed to, if any. Without
-// a visibility, a reply has its parent's and goes to the parent's author, or to all its people if that is direct.
+// audience returns the visibility of a new post and the ids of its addressees, if any. Without a
+// visibility, a reply inherits its parent's and is addressed to the parent's author, or to all
+// participants if the parent is direct.
 func (m *Model) audience(author string, in client.NewPost) (social.Visibility, []string) {
 	parent := m.posts[in.ReplyTo]
 	switch {
@@ -133,7 +133,7 @@ func (m *Model) audience(author string, in client.NewPost) (social.Visibility, [
 	return parent.visibility, nil
 }
 
-// mentionsOf returns whom a post mentions, given those whom its text names and those whom it is addressed to.
+// mentionsOf returns the users that a post mentions, given those in its text and its addressees.
 func mentionsOf(visibility social.Visibility, named, to []string) []string {
 	if visibility == social.Direct && to != nil {
 		named = nil
@@ -141,7 +141,7 @@ func mentionsOf(visibility social.Visibility, named, to []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(named, to))))
 }
 
-// Post adds a post or repost. Its To may also have the recipients of a direct post.
+// Post adds a post or repost. Its To may also list the recipients of a direct post.
 func (m *Model) Post(p social.Post) {
 	answered, thread := "", p.ID
 	if to := m.posts[p.ReplyTo]; to != nil {
@@ -195,7 +195,7 @@ func (m *Model) deletePost(id string) {
 
 func (m *Model) deleteUser(id string) {
 	for _, p := range sorted(m.authored[id]) {
-		if m.posts[p] != nil { // it is not a repost of an earlier one
+		if m.posts[p] != nil { // unless it was a repost of a post deleted above
 			m.deletePost(p)
 		}
 	}
@@ -284,7 +284,7 @@ func (m *Model) blocked(a, b string) bool {
 	return ua != nil && ub != nil && (ua.blocks[b] || ub.blocks[a])
 }
 
-// written returns the post with an id, or the original if that is a repost.
+// originalOf returns the post with an id, or the original if that is a repost.
 func (m *Model) written(id string) *post {
 	p := m.posts[id]
 	if p != nil && p.repostOf != "" {
@@ -314,7 +314,7 @@ func (m *Model) sees(viewer, id string) bool {
 	}
 }
 
-// parent returns the post that p answers, or "" if a viewer may not see it.
+// parent returns the post that p replies to, or "" if a viewer may not see it.
 func (m *Model) parent(viewer string, p *post) string {
 	if !m.sees(viewer, p.replyTo) {
 		return ""
@@ -322,8 +322,8 @@ func (m *Model) parent(viewer string, p *post) string {
 	return p.replyTo
 }
 
-// unmuted reports whether a viewer mutes neither the author of a post nor, if it is a
-// repost, the author of the original, nor a word of it; nor the same of a post that another quotes.
+// unmuted reports whether a post passes a viewer's mutes: of its author, of the original's author
+// if it is a repost, and of its words. If another user's post quotes a post, that must pass too.
 func (m *Model) unmuted(viewer, id string) bool {
 	u := m.users[viewer]
 	if u == nil {

@@ -20,7 +20,7 @@ import (
 // earlier ones.
 type Player struct {
 	Model *Model
-	// Acts counts the actions, and Refused those that both sides refused.
+	// Actions counts the actions, and Refused those that both the model and the cluster rejected.
 	Acts, Refused int
 
 	nodes     *loadgen.Nodes
@@ -38,16 +38,16 @@ func NewPlayer(nodes *loadgen.Nodes, r *rand.Rand) *Player {
 	return &Player{Model: New(), nodes: nodes, rand: r, tokens: map[string]string{}, passwords: map[string]string{}}
 }
 
-// as returns the client for an account or, with "", for nobody.
+// as returns the client for an account, or an anonymous one for "".
 func (p *Player) as(user string, c *client.Client) *client.Client {
 	return c.With(client.WithToken(p.tokens[user]), client.WithSession(p.session))
 }
 
-// patience is how long an action is repeated that no node can serve.
+// retryTimeout is how long an action is retried while no node can serve it.
 const patience = time.Minute
 
-// do makes a call at a random node. It retries at others while that fails with an unknown
-// outcome: all calls may be repeated.
+// do makes a call at a random node. It retries at others while the outcome is unknown, since all
+// calls are safe to repeat.
 func (p *Player) do(ctx context.Context, user string, call func(c *client.Client) error) error {
 	_, err := p.nodes.Do(ctx, patience, func(_ context.Context, c *client.Client) error {
 		c = p.as(user, c)
@@ -58,11 +58,11 @@ func (p *Player) do(ctx context.Context, user string, call func(c *client.Client
 	return err
 }
 
-// consequenceTime is longer than the asynchronous consequences of an action take.
+// propagationTime is longer than the asynchronous effects of an action take.
 const consequenceTime = 2 * time.Second
 
-// act makes a call for a user. If the model allows it, the cluster must accept it, and
-// done updates the model; otherwise the cluster must refuse it.
+// perform makes a call for a user. If the model allows it, the cluster must accept it, and done
+// updates the model; otherwise the cluster must reject it.
 func (p *Player) act(ctx context.Context, user, what string, allowed bool, call func(c *client.Client) error, done func()) error {
 	err := p.do(ctx, user, call)
 	p.Acts++
@@ -106,7 +106,7 @@ func (p *Player) signUp(ctx context.Context, in client.SignUp) (id string, err e
 	return id, err
 }
 
-// Load creates the users, follows and posts of a dataset, and calls told after each.
+// Load creates the users, follows and posts of a dataset, and calls progress after each.
 func (p *Player) Load(ctx context.Context, d *dataset.Dataset, told func()) error {
 	ids := make([]string, len(d.Users))
 	for i, u := range d.Users {
@@ -181,8 +181,7 @@ func (p *Player) post(ctx context.Context, user string, in client.NewPost) (stri
 	return made.ID, err
 }
 
-// once returns a deletion that may be repeated: that there is nothing any more is no
-// error for the second attempt.
+// once makes a deletion safe to retry: after the first attempt, a status in gone is not an error.
 func once(del func(c *client.Client) error, gone ...int) func(c *client.Client) error {
 	again := false
 	return func(c *client.Client) error {

@@ -25,7 +25,7 @@ type question struct {
 // gone is the model's answer for something that a viewer does not find.
 const gone = "nothing"
 
-// differs asks a node, and returns how its answer differs from the model's, or "".
+// differs queries a node, and returns how its answer differs from the model's, or "".
 func (q question) differs(c *client.Client) (string, error) {
 	got, err := q.ask(c)
 	if client.StatusOf(err) == http.StatusNotFound {
@@ -51,7 +51,7 @@ func (q question) differs(c *client.Client) (string, error) {
 	return "", nil
 }
 
-// difference returns the items of a that are not in b. Repeated ones count separately.
+// difference returns the items of a that are not in b. Duplicates count separately.
 func difference(a, b []string) (only []string) {
 	count := map[string]int{}
 	for _, item := range b {
@@ -65,7 +65,7 @@ func difference(a, b []string) (only []string) {
 	return only
 }
 
-// some shows the beginning of a list.
+// some formats the beginning of a list.
 func some(items []string) string {
 	if len(items) <= 3 {
 		return fmt.Sprintf("%q", items)
@@ -76,11 +76,11 @@ func some(items []string) string {
 // Lists are the lists of a user that Differs compares.
 var Lists = []string{"following", "followers", "posts", "home"}
 
-// MaxHome is the number of newest posts that are compared of a home timeline.
+// MaxHome is the number of newest posts of a home timeline that are compared.
 const MaxHome = 800
 
-// Differs asks a node, as a user, for one of their Lists, and returns how the answer
-// differs from the model's, or "".
+// Differs queries a node, as a user, for one of their Lists, and returns how the answer differs
+// from the model's, or "".
 func (m *Model) Differs(ctx context.Context, c *client.Client, user, what string) (string, error) {
 	return m.list(ctx, user, user, what).differs(c)
 }
@@ -105,8 +105,8 @@ type (
 	posts = social.Page[social.Post]
 )
 
-// read returns the question for a list of which at most so many items are compared, 0
-// being all, by key. Items with the key "" are ignored.
+// read returns the question for a list whose items are compared by key, up to most items (0 means
+// all). Items with the key "" are ignored.
 func read[T any](ctx context.Context, m *Model, what string, most int, says []string, key func(T) string, page func(*client.Client, social.PageRequest) (social.Page[T], error)) question {
 	return question{what, func(c *client.Client) (any, error) {
 		items, err := loadgen.All(ctx, m.PageSize, most, func(cut social.PageRequest) (social.Page[T], error) { return page(c, cut) })
@@ -199,7 +199,7 @@ func (m *Model) questions(ctx context.Context, viewer string, about, made []stri
 	for n := range tags {
 		qs = append(qs, m.timeline(ctx, "tag "+tag(n), m.tagged(viewer, tag(n)), func(c *client.Client, cut social.PageRequest) (posts, error) { return c.Tagged(ctx, tag(n), cut) }))
 	}
-	// The model does not rank by relevance, so what is found is compared by id.
+	// The model does not rank by relevance, so results are compared in id order.
 	for _, prefix := range prefixes {
 		qs = append(qs, question{"users " + prefix, func(c *client.Client) (any, error) {
 			found, err := loadgen.All(ctx, m.PageSize, 0, func(cut social.PageRequest) (users, error) {

@@ -35,7 +35,7 @@ const (
 func word(n int) string { return fmt.Sprintf("w%03dx", n) }
 func tag(n int) string  { return fmt.Sprintf("tag%dx", n) }
 
-// text returns a random text of words, tags and, unless it is "", mentions of a user.
+// text returns a random text of words, tags and mentions of the user of, unless that is "".
 func (p *Player) text(of string) string {
 	var parts []string
 	r := p.rand

@@ -8,15 +8,15 @@ import (
 	"grapevine/services/social"
 )
 
-// cause identifies a notification: its kind, the actor, and the post. For a reply,
-// answers is the user's post that it replies to.
+// cause identifies a notification: its kind, the actor, and the post. For a reply, answers is the
+// user's post that it replies to.
 type cause struct {
 	kind                 social.NotificationKind
 	actor, post, answers string
 }
 
-// told is the state of a notification: its position in the order of all notifications,
-// its day, and whether it was read.
+// noticeState is the state of a notification: its position in the order of all notifications, its
+// day, and whether it was read.
 type told struct {
 	at   int
 	day  string
@@ -29,8 +29,8 @@ type notice struct {
 	told
 }
 
-// tell notifies a user. It has no effect if the user already has that notification, or is
-// the actor.
+// notify notifies a user. It has no effect if the user already has that notification, or is the
+// actor.
 func (m *Model) tell(user string, c cause) {
 	u := m.users[user]
 	if u == nil || c.actor == user {
@@ -43,14 +43,14 @@ func (m *Model) tell(user string, c cause) {
 	}
 }
 
-// untell removes a notification of a user.
+// removeNotification removes a notification of a user.
 func (m *Model) untell(user string, c cause) {
 	if u := m.users[user]; u != nil {
 		delete(u.told, c)
 	}
 }
 
-// untellAll removes all notifications that of selects.
+// removeNotifications removes all notifications that match the predicate.
 func (m *Model) untellAll(of func(c cause) bool) {
 	for _, u := range m.users {
 		for c := range u.told {
@@ -61,8 +61,8 @@ func (m *Model) untellAll(of func(c cause) bool) {
 	}
 }
 
-// tellOfPost notifies the users whom a new post concerns. The author of the post that it
-// replies to is not notified of a mention as well.
+// notifyOfPost notifies the users whom a new post concerns. The author of the parent post does not
+// also get a mention notification.
 func (m *Model) tellOfPost(p *post) {
 	before := m.tick
 	switch {
@@ -78,8 +78,8 @@ func (m *Model) tellOfPost(p *post) {
 	}
 }
 
-// tellOfEdit notifies those who have reposted a post, in place of an earlier edit. Before is the
-// number of notifications before the edit.
+// notifyOfEdit notifies the users who have reposted a post, replacing the notification of an
+// earlier edit. Before is the number of notifications before the edit.
 func (m *Model) tellOfEdit(p *post, before int) {
 	c := cause{kind: social.NotifyEdit, actor: p.author, post: p.id}
 	for user := range p.reposts {
@@ -88,8 +88,9 @@ func (m *Model) tellOfEdit(p *post, before int) {
 	}
 }
 
-// tellAlso is tell for an act that may have notified the user already, after the first before
-// notifications. The two have the same time, so the rest of their ids decides their order.
+// notifyAlso is like notify, for an action that may already have notified the user; before is the
+// number of notifications before the action. The two notifications have the same time, so the rest
+// of their ids decides their order.
 func (m *Model) tellAlso(user string, c cause, before int) {
 	m.tell(user, c)
 	rest := func(c cause) string { return social.DerivedID(0, time.UnixMilli(0), string(c.kind), c.post, c.actor) }
@@ -103,9 +104,9 @@ func (m *Model) tellAlso(user string, c cause, before int) {
 	}
 }
 
-// tellOfMentions notifies the users whom a post mentions, and removes the notifications
-// of those whom only its previous text mentioned. A user who is mentioned again gets the
-// earlier notification back, with its state.
+// notifyOfMentions notifies the users whom a post mentions, and removes the notifications of those
+// whom only its previous text mentioned. A user who is mentioned again gets the earlier
+// notification back, with its state.
 func (m *Model) tellOfMentions(p *post, before []string) {
 	c := cause{kind: social.NotifyMention, actor: p.author, post: p.id}
 	for _, user := range before {

@@ -51,7 +51,7 @@ func New(t testing.TB, seed uint64) *Cluster {
 	return &Cluster{t: t, nodes: map[string]*member{}, net: simnet.New(simnet.Options{Seed: seed, MinDelay: time.Millisecond, MaxDelay: 20 * time.Millisecond})}
 }
 
-// Close ends all nodes.
+// Close stops all nodes.
 func (c *Cluster) Close() {
 	for _, m := range c.nodes {
 		if m.Node != nil {
@@ -94,7 +94,7 @@ func (c *Cluster) Start(index int) {
 	}
 }
 
-// Crash ends a node as a power failure would.
+// Crash stops a node as a power failure would.
 func (c *Cluster) Crash(index int) {
 	m := c.nodes[name(index)]
 	c.net.Crash(p2p.NodeID(name(index)))

@@ -14,8 +14,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Etcd is a cluster of etcd. Clients share one connection to each member, as with etcd's own
-// client: a connection for each would cost it a fifth of its rate.
+// Etcd is an etcd cluster. Clients share one connection to each member, as with etcd's own client:
+// a connection per client would cost a fifth of its throughput.
 type Etcd struct {
 	members []*server
 	conns   []*grpc.ClientConn // by member
@@ -62,8 +62,8 @@ func StartEtcd(ctx context.Context, dir string, n int) (*Etcd, error) {
 	return e, nil
 }
 
-// Put stores the n-th value of a client under a key of its own. A majority of the members
-// has it on disk then.
+// Put stores the n-th value of a client under its own key. When it returns, a majority of the
+// members has the value on disk.
 func (e *Etcd) Put(ctx context.Context, client, n int, value string) error {
 	request := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), fmt.Sprintf("posts/%05d/%012d", client, n))
 	request = protowire.AppendString(protowire.AppendTag(request, 2, protowire.BytesType), value)
@@ -71,8 +71,8 @@ func (e *Etcd) Put(ctx context.Context, client, n int, value string) error {
 	return e.conns[client%len(e.conns)].Invoke(ctx, "/etcdserverpb.KV/Put", request, &reply, grpc.ForceCodecV2(encoded{}))
 }
 
-// encoded is the codec of messages that are encoded already. A program that has gossipsub
-// cannot have etcd's own client: both register a protobuf file of the same name.
+// encoded is the codec for messages that are already encoded. A program that imports gossipsub
+// cannot import etcd's own client: both register a protobuf file of the same name.
 type encoded struct{}
 
 func (encoded) Name() string { return "proto" }
@@ -86,7 +86,7 @@ func (encoded) Unmarshal(data mem.BufferSlice, v any) error {
 	return nil
 }
 
-// Close ends the cluster.
+// Close stops the cluster.
 func (e *Etcd) Close() error {
 	var errs []error
 	for _, c := range e.conns {

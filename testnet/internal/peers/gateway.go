@@ -11,8 +11,8 @@ import (
 	"github.com/versity/versitygw/embedgw"
 )
 
-// Gateway is versitygw over its backend posix: an object store on one disk, in the protocol that
-// the nodes speak with the same library. It syncs nothing to the disk.
+// Gateway is versitygw with its posix backend: an object store on one disk, which serves the same
+// protocol as the nodes with the same library. It syncs nothing to disk.
 type Gateway struct {
 	Addr, Access, Secret string
 
@@ -20,8 +20,8 @@ type Gateway struct {
 	server *server
 }
 
-// StartGateway starts a gateway whose data lies in a new directory of dir. Command makes this
-// program call ServeGateway with the arguments behind it.
+// StartGateway starts a gateway that stores its data in a new directory below dir. Command makes
+// this program call ServeGateway with the arguments that follow it.
 func StartGateway(ctx context.Context, dir string, command []string) (*Gateway, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -62,5 +62,5 @@ func ServeGateway(ctx context.Context, args []string) error {
 	})
 }
 
-// Close ends it.
+// Close stops the server.
 func (g *Gateway) Close() error { return end(g.server, g.dir) }

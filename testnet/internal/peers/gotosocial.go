@@ -20,8 +20,8 @@ import (
 	_ "modernc.org/sqlite" // the driver for GoToSocial's database
 )
 
-// goToSocialSettings are its defaults, with SQLite, except that it does not log requests, and limits
-// neither their rate nor sign-ups.
+// goToSocialSettings are GoToSocial's defaults, with SQLite, except that it does not log requests,
+// and limits neither their rate nor sign-ups.
 const goToSocialSettings = `
 host: %[1]q
 protocol: http
@@ -51,7 +51,7 @@ type GoToSocial struct {
 }
 
 // StartGoToSocial starts the gotosocial in PATH under a host name, with its data in a new directory
-// below dir. The folder web must lie beside the program, as it does in a release. The error is
+// below dir. The web directory must be next to the program, as it is in a release. The error is
 // exec.ErrNotFound if there is no such program.
 func StartGoToSocial(ctx context.Context, dir, host string) (_ *GoToSocial, err error) {
 	g := &GoToSocial{host: host, password: rand.Text()}
@@ -192,5 +192,5 @@ func (g *GoToSocial) ApproveAll(ctx context.Context) error {
 	return g.start(ctx)
 }
 
-// Close ends it.
+// Close stops the server.
 func (g *GoToSocial) Close() error { return end(g.server, g.dir) }

@@ -16,11 +16,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// homeLength is how many posts each home keeps.
+// homeLength is how many posts each home timeline keeps.
 const homeLength = 800
 
-// Homes is what many social networks begin with: PostgreSQL has the posts, durable on one
-// disk, and Redis a list of the newest posts for each user's home, in memory only.
+// Homes is the design that many social networks start with: PostgreSQL stores the posts, durably on
+// one disk, and Redis a list of the newest posts for each user's home timeline, in memory only.
 type Homes struct {
 	dir             string
 	postgres, redis *server
@@ -28,9 +28,9 @@ type Homes struct {
 	homes           *redis.Pool
 }
 
-// StartHomes starts both servers with their default settings, for so many clients at once.
-// Their data lies in a temporary directory that all users can reach, because PostgreSQL
-// does not run as root.
+// StartHomes starts both servers with their default settings, for the given number of concurrent
+// clients. Their data is stored in a temporary directory that all users can access, because
+// PostgreSQL does not run as root.
 func StartHomes(ctx context.Context, clients int) (*Homes, error) {
 	dir, err := os.MkdirTemp("", "grapevine-peers-")
 	if err != nil {
@@ -126,7 +126,7 @@ func (h *Homes) startRedis(ctx context.Context, dir string, clients int) error {
 
 func home(user int) string { return "home:" + strconv.Itoa(user) }
 
-// Post stores a post and puts it into the homes of its readers.
+// Post stores a post and adds it to the home timelines of its readers.
 func (h *Homes) Post(ctx context.Context, author int, text string, readers []int) error {
 	var id int64
 	if err := h.posts.QueryRow(ctx, `INSERT INTO posts (author, text) VALUES ($1, $2) RETURNING id`, author, text).Scan(&id); err != nil {
@@ -143,14 +143,14 @@ func (h *Homes) Post(ctx context.Context, author int, text string, readers []int
 	return err
 }
 
-// Row is a post in a home.
+// Row is a post in a home timeline.
 type Row struct {
 	ID     int64
 	Author int
 	Text   string
 }
 
-// Home returns the newest posts of a user's home.
+// Home returns the newest posts of a user's home timeline.
 func (h *Homes) Home(ctx context.Context, user, limit int) ([]Row, error) {
 	conn := h.homes.Get()
 	ids, err := redis.Int64s(conn.Do("LRANGE", home(user), 0, limit-1))
@@ -164,7 +164,7 @@ func (h *Homes) Home(ctx context.Context, user, limit int) ([]Row, error) {
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Row])
 }
 
-// Close ends both servers.
+// Close stops both servers.
 func (h *Homes) Close() error {
 	var errs []error
 	if h.posts != nil {

@@ -8,11 +8,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// Jobs is a queue as many programs keep it: a table in PostgreSQL, of which each worker locks
-// the next row that no other has.
+// Jobs is a common kind of job queue: a PostgreSQL table, in which each worker locks the next row
+// that no other has locked.
 type Jobs struct{ pool *pgxpool.Pool }
 
-// Jobs makes the table beside the posts.
+// Jobs creates the job table in the database of the posts.
 func (h *Homes) Jobs(ctx context.Context) (*Jobs, error) {
 	_, err := h.posts.Exec(ctx, `CREATE TABLE IF NOT EXISTS jobs (id bigserial PRIMARY KEY, payload jsonb NOT NULL, priority int NOT NULL DEFAULT 0,
 		run_at timestamptz NOT NULL DEFAULT now(), state text NOT NULL DEFAULT 'waiting', attempts int NOT NULL DEFAULT 0, leased_until timestamptz, finished_at timestamptz);
@@ -26,8 +26,8 @@ func (j *Jobs) Add(ctx context.Context, payload string) error {
 	return err
 }
 
-// Lease gives a worker the next job for a minute. It asks until there is one: the statement also finds
-// none if another worker took its row a moment ago.
+// Lease gives a worker the next job for a minute. It polls until there is one: the statement also
+// finds none if another worker took its row a moment ago.
 func (j *Jobs) Lease(ctx context.Context) (id int64, payload string, err error) {
 	for err = pgx.ErrNoRows; errors.Is(err, pgx.ErrNoRows); {
 		id, payload, err = j.lease(ctx)

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 )
 
-// nginxSettings has two workers, as many as the machine of the benchmark has cores, and what is
-// usually advised for static files.
+// nginxSettings has two workers, one for each core of the benchmark machine, and the settings
+// usually recommended for static files.
 const nginxSettings = `
 worker_processes 2;
 pid %[1]s/pid;
@@ -88,5 +88,5 @@ func answers(addr string) func(context.Context) error {
 	}
 }
 
-// Close ends it.
+// Close stops the server.
 func (n *Nginx) Close() error { return end(n.server, n.dir) }

@@ -1,7 +1,7 @@
-// Package peers runs the servers that people would otherwise use, for a comparison with
-// Grapevine on one machine: etcd for small durable writes, PostgreSQL with Redis for posts and
-// home timelines, GoToSocial for Mastodon's API, and nginx and versitygw for files. All listen on loopback and store their data
-// in a directory of the benchmark.
+// Package peers runs alternative servers, for a comparison with Grapevine on one machine: etcd for
+// small durable writes, PostgreSQL with Redis for posts and home timelines, GoToSocial for
+// Mastodon's API, and nginx and versitygw for files. All listen on loopback and store their data in
+// a directory of the benchmark.
 package peers
 
 import (
@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// patience bounds the start of a server.
+// startTimeout is how long a server may take to start.
 const patience = 30 * time.Second
 
 // server is a running program.
@@ -30,7 +30,8 @@ type server struct {
 	ended  chan struct{}
 }
 
-// start runs a program until close. As root it runs as the user account, if that is given.
+// start runs a program until close is called. If this process is root and account is given, the
+// program runs as that user.
 func start(account, dir, program string, args ...string) (*server, error) {
 	s := &server{cmd: exec.Command(program, args...), ended: make(chan struct{})}
 	s.cmd.Dir, s.cmd.Stdout, s.cmd.Stderr = dir, &s.output, &s.output
@@ -97,7 +98,7 @@ func (s *server) awaitFor(ctx context.Context, patience time.Duration, ready fun
 	}
 }
 
-// close ends the program as a crash would: its data is not needed any more.
+// close kills the program, since its data is no longer needed.
 func (s *server) close() error {
 	err := syscall.Kill(-s.cmd.Process.Pid, syscall.SIGKILL)
 	<-s.ended
@@ -116,7 +117,7 @@ func end(s *server, dir string) error {
 	return errors.Join(err, os.RemoveAll(dir))
 }
 
-// closed returns err, and what went wrong while its cause was closed.
+// joinClose closes c, and returns err joined with any error from that.
 func closed(err error, c io.Closer) error { return errors.Join(err, c.Close()) }
 
 // ports returns free ports of the loopback interface.
@@ -127,7 +128,7 @@ func ports(n int) ([]int, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer l.Close() // at the end, so that all differ
+		defer l.Close() // close at the end, so that all ports differ
 		out[i] = l.Addr().(*net.TCPAddr).Port
 	}
 	return out, nil

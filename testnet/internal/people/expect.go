@@ -2,37 +2,36 @@ package people
 
 import "slices"
 
-// Expectation holds the answers that every node must give, according to the journal. It
-// follows from three simple rules:
+// Expectation holds the answers that every node must give, according to the journal. It follows
+// from three simple rules:
 //
-//   - an acknowledged act stands, that is, its effect exists. Its loss is excused if at
-//     least as many disks were lost since it began as it had copies;
-//   - an act of unknown outcome may stand, and may take effect at any time before the next
-//     Settled mark;
-//   - a user makes one request at a time, so the last act counts.
+//   - the effect of an acknowledged action exists. Its loss is excused if at least as many
+//     disks were lost since it began as it had copies;
+//   - the effect of an action of unknown outcome may exist, and may appear at any time
+//     before the next Settled mark;
+//   - a user makes one request at a time, so the last action wins.
 type Expectation struct {
 	Users   map[string]*User // by id
-	Excused int              // acknowledged acts whose loss the promise permits
+	Excused int              // acknowledged actions whose loss the guarantee permits
 }
 
 // User is what is expected of one account.
 type User struct {
 	ID, Name string
 	Excused  bool             // the loss of its sign-up is excused
-	Loss     bool             // the loss of any of its acts is excused
+	Loss     bool             // the loss of any of its actions is excused
 	Posts    map[string]*Fate // by id
 	Follows  map[string]*Fate // by the id of the followed user
 	Maybe    map[string]bool  // texts of posts that may exist, with unknown ids
 }
 
-// Fate holds the permitted answers about a post or a follow: that it exists (Stands),
-// that it does not (Gone), or either. Excused reports whether a permitted loss is part of
-// the reason.
+// Expected holds the permitted answers about a post or a follow: that it exists (Exists), that it
+// does not (Gone), or either. Excused reports whether a permitted loss is part of the reason.
 type Fate struct {
 	Stands, Gone bool
 	Excused      bool
 	Texts        []string // permitted texts of a post that exists
-	Sound        string   // URL of the post's sound; "" if it has none, or is unknown
+	Sound        string   // URL of the post's audio file; "" if it has none, or it is unknown
 }
 
 // Expect derives an Expectation from the entries of a journal.
@@ -88,7 +87,7 @@ func (r *reader) user(id string) *User {
 	return u
 }
 
-// excused reports whether the promise permits that an acknowledged act is lost.
+// excused reports whether the durability guarantee permits the loss of an acknowledged action.
 func (r *reader) excused(e Entry) bool {
 	copies, lost := e.Copies, 0
 	for _, mark := range r.marks[e.Begun:] {
@@ -103,8 +102,8 @@ func (r *reader) excused(e Entry) bool {
 	return false
 }
 
-// period returns the number of Settled marks before an act began. Requests that were in
-// flight in one period have ended in the next.
+// period returns the number of Settled marks before an action began. Requests that were in flight
+// in one period have ended in the next.
 func (r *reader) period(e Entry) int {
 	n := 0
 	for _, mark := range r.marks[:e.Begun] {
@@ -115,7 +114,7 @@ func (r *reader) period(e Entry) int {
 	return n
 }
 
-// post derives the fate of a post from the acts on it, of which the first created it.
+// post derives the expected state of a post from the actions on it, the first of which created it.
 func (r *reader) post(acts []Entry) *Fate {
 	f := &Fate{Stands: true, Texts: r.texts(acts), Sound: acts[0].Sound}
 	for _, e := range acts {
@@ -132,8 +131,8 @@ func (r *reader) post(acts []Entry) *Fate {
 	return f
 }
 
-// texts returns the texts that a post may have: the one acknowledged last, earlier ones
-// if the later ones may be lost, and all texts of unknown outcome since then.
+// versions returns the texts that a post may have: the one acknowledged last, earlier ones if the
+// later ones may be lost, and all texts of unknown outcome since then.
 func (r *reader) texts(acts []Entry) []string {
 	var texts []string
 	since := 0
@@ -155,7 +154,7 @@ func (r *reader) texts(acts []Entry) []string {
 	return texts
 }
 
-// follow derives the fate of a follow from the acts on one pair of users.
+// follow derives the expected state of a follow from the actions on one pair of users.
 func (r *reader) follow(acts []Entry) *Fate {
 	f := &Fate{Gone: true}
 	since := 0

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// script makes a journal out of lines such as "post p1 2": an act, what it is
-// about, and its copies, where 0 is an unknown outcome. "settled 3" and "disk-lost"
-// are marks. All acts are of one user, who follows others by their ids, and every
-// edit of a post says "edit N", N being the number of its line, counted from 1.
+// script makes a journal out of lines such as "post p1 2": an action, its target, and its copies,
+// where 0 is an unknown outcome. "settled 3" and "disk-lost" are marks. All actions belong to one
+// user, who follows others by their ids. Every edit sets the text "edit N", where N is its line
+// number, counted from 1.
 func script(lines ...string) []Entry {
 	entries := []Entry{{Act: SignUp, User: "u", Name: "una", Copies: 3}}
 	marks := 0

@@ -1,6 +1,6 @@
-// Package people lets users act in a cluster that has faults, and remembers what they were
-// told: a journal has every act, and on how many copies it was acknowledged. From it
-// follows what every node must answer once the faults have ended.
+// Package people simulates users of a cluster that has faults, and records the replies that they
+// got: a journal lists every action, and on how many copies it was acknowledged. The journal
+// determines what every node must answer once the faults have ended.
 package people
 
 import (
@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// Act is the type of a journal entry.
+// Action is the type of a journal entry.
 type Act string
 
-// The acts of users, and the two marks between them.
+// The actions of users, and the two marks between them.
 const (
 	SignUp   Act = "sign-up"
 	Post     Act = "post"
@@ -23,16 +23,16 @@ const (
 	Follow   Act = "follow"
 	Unfollow Act = "unfollow"
 
-	// Settled marks a time at which all nodes ran, all links worked and all owners had
-	// converged: each act before it is on Copies disks.
+	// Settled marks a time at which all nodes ran, all links worked and all owners had converged:
+	// each action before it is on Copies disks.
 	Settled Act = "settled"
 	// DiskLost marks that a node's disk was emptied or rolled back to an older state, or
 	// that the node was forgotten.
 	DiskLost Act = "disk-lost"
 )
 
-// Entry is one line of the journal: an act that was acknowledged, or whose outcome is
-// unknown. An act that was refused has no entry.
+// Entry is one line of the journal: an action that was acknowledged, or whose outcome is unknown. A
+// rejected action has no entry.
 type Entry struct {
 	At    time.Duration `json:"at_ns"` // of the outcome, since the start of the run
 	Act   Act           `json:"act"`
@@ -41,20 +41,20 @@ type Entry struct {
 	Post  string        `json:"post,omitempty"`  // id; empty if it is unknown
 	Other string        `json:"other,omitempty"` // id of the followed user
 	Text  string        `json:"text,omitempty"`
-	Sound string        `json:"sound,omitempty"` // URL of the post's sound
-	Node  int           `json:"node,omitempty"`  // asked last
+	Sound string        `json:"sound,omitempty"` // URL of the post's audio file
+	Node  int           `json:"node,omitempty"`  // the last one tried
 
-	// Copies is the number of durable copies when the act was acknowledged. 0 means that
-	// its outcome is unknown.
+	// Copies is the number of durable copies when the action was acknowledged. 0 means that its
+	// outcome is unknown.
 	Copies int `json:"copies"`
 	// Begun is the number of marks in the journal when the first request was made.
 	Begun int `json:"begun"`
 }
 
-// Acknowledged reports whether the act was acknowledged.
+// Acknowledged reports whether the action was acknowledged.
 func (e Entry) Acknowledged() bool { return e.Copies > 0 }
 
-// Mark reports whether the entry is a mark between acts.
+// Mark reports whether the entry is a mark between actions.
 func (e Entry) Mark() bool { return e.Act == Settled || e.Act == DiskLost }
 
 // Journal is the record of a run, in memory and as lines of JSON. It is safe for

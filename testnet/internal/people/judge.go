@@ -25,9 +25,9 @@ type Answers struct {
 	Follows map[string]bool   // by id
 	Home    []string          // ids of the newest posts of the home timeline, newest first
 	Whole   bool              // Home is the whole timeline
-	Read    map[string]bool   // whether posts exist that were read individually, by id
-	Mute    map[string]string // what is wrong with the sounds of posts that were read individually, by id
-	Left    map[string]bool   // posts that are not there, and whose sound is, by id
+	Read    map[string]bool   // whether each individually read post exists, by id
+	Mute    map[string]string // problems with the audio files of individually read posts, by id
+	Left    map[string]bool   // absent posts whose audio file still exists, by id
 	Stuck   string            // why the node does not serve the user's session; "" if it does
 }
 
@@ -36,8 +36,8 @@ const (
 	stuckFor  = 10 * time.Second // after which a session counts as stuck
 )
 
-// Ask collects the answers of a node about a person and their session. It also reads the
-// given posts individually. It returns an error only if the node does not answer.
+// Ask collects the answers of a node about a person and their session. It also reads the given
+// posts individually. It returns an error only if the node does not answer.
 func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate) (Answers, error) {
 	a := Answers{Node: n.Index, User: p.ID, Posts: map[string]string{}, Follows: map[string]bool{}, Read: map[string]bool{}, Mute: map[string]string{}, Left: map[string]bool{}}
 	at := n.With(client.WithToken(p.token), client.WithSession(""))
@@ -96,13 +96,13 @@ func Ask(ctx context.Context, n *loadgen.Node, p *Person, posts map[string]*Fate
 }
 
 const (
-	askers    = 16          // people about whom nodes are asked at the same time
+	askers    = 16          // people queried concurrently
 	lateAgain = time.Second // pause before late answers are compared again
 )
 
-// Compare compares the answers of nodes about everybody with the journal, which must not
-// change meanwhile. It waits for consequences that are late, at most for the given time.
-// With each, it also reads every post individually.
+// Compare compares the answers of nodes about everybody with the journal, which must not change
+// meanwhile. It waits up to the given time for delayed effects. If each is set, it also reads every
+// post individually.
 func (c *Crowd) Compare(ctx context.Context, nodes []*loadgen.Node, each bool, within time.Duration) (*Expectation, *Verdict, error) {
 	x := Expect(c.Journal.Entries())
 	for deadline := time.Now().Add(within); ; {
@@ -133,7 +133,7 @@ func (c *Crowd) answers(ctx context.Context, x *Expectation, nodes []*loadgen.No
 			group.Go(func() error {
 				a, err := Ask(ctx, n, p, posts)
 				if u := x.Users[p.ID]; u != nil && u.Excused && client.StatusOf(err) == http.StatusUnauthorized {
-					a, err = Answers{Node: n.Index, User: p.ID}, nil // the account is lost, as it may be
+					a, err = Answers{Node: n.Index, User: p.ID}, nil // the account is lost, which is permitted
 				}
 				answers[i*len(nodes)+j] = a
 				return err
@@ -143,7 +143,7 @@ func (c *Crowd) answers(ctx context.Context, x *Expectation, nodes []*loadgen.No
 	return answers, group.Wait()
 }
 
-// forgive lets people begin a new session if the old one is stuck because it names a
+// resetExcusedSessions starts a new session for people whose old one is stuck because it contains a
 // write whose loss is excused.
 func (c *Crowd) forgive(x *Expectation, answers []Answers) {
 	for _, p := range c.Everybody() {
@@ -156,7 +156,7 @@ func (c *Crowd) forgive(x *Expectation, answers []Answers) {
 // Fault is a wrong answer of a node.
 type Fault struct {
 	Kind   string `json:"kind"` // one of the constants below
-	Node   int    `json:"node"` // asked
+	Node   int    `json:"node"` // the queried one
 	User   string `json:"user"`
 	Thing  string `json:"thing"` // id of a post or of a followed user
 	Detail string `json:"detail"`
@@ -168,13 +168,13 @@ func (f Fault) String() string {
 
 // The kinds of fault.
 const (
-	Lost        = "lost"        // acknowledged and not there, or not as acknowledged
-	Resurrected = "resurrected" // acknowledged as deleted, and there
+	Lost        = "lost"        // acknowledged but missing, or different from what was acknowledged
+	Resurrected = "resurrected" // acknowledged as deleted, but present
 	Strange     = "strange"     // it was never requested
 	Divided     = "divided"     // nodes that have converged answer differently
 	Stuck       = "stuck"       // a session that no node serves any more
 	Backwards   = "backwards"   // a session did not read what it had written
-	Late        = "late"        // a consequence that has not arrived
+	Late        = "late"        // an asynchronous effect that has not arrived
 	Complaint   = "complaint"   // a node reported an error
 )
 
@@ -184,7 +184,7 @@ type Verdict struct {
 	Posts       int // in the journal
 	Follows     int // pairs
 	Answers     int // compared
-	ExcusedLost int // things that are not as acknowledged, by a permitted loss
+	ExcusedLost int // items that differ from what was acknowledged because of a permitted loss
 	// Twice is the number of texts that are in two posts: two nodes that could not reach
 	// each other both accepted the post under one Idempotency-Key, and both posts stay.
 	Twice int
@@ -215,7 +215,7 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 		}
 	}
 	v.ExcusedLost, v.Twice = len(v.excused), len(v.twice)
-	v.Faults = slices.DeleteFunc(v.Faults, func(late Fault) bool { // what is lost is not late
+	v.Faults = slices.DeleteFunc(v.Faults, func(late Fault) bool { // do not also report a lost item as late
 		return late.Kind == Late && slices.ContainsFunc(v.Faults, func(f Fault) bool { return f.Kind == Lost && f.Thing == late.Thing })
 	})
 	slices.SortFunc(v.Faults, func(a, b Fault) int {
@@ -224,11 +224,11 @@ func Judge(x *Expectation, answers []Answers) *Verdict {
 	return v
 }
 
-// backfill is the number of newest posts of an author that a new follower is sure to
-// receive. It is half of what the product promises.
+// backfill is the number of newest posts of an author that a new follower is sure to receive. It is
+// half of what the product guarantees.
 const backfill = 100
 
-// recent returns, for each user, the id after which their newest backfill posts lie.
+// recent returns, for each user, the id above which their newest backfill posts sort.
 func (x *Expectation) recent() map[string]string {
 	after := map[string]string{}
 	for id, u := range x.Users {
@@ -261,7 +261,7 @@ func (j judge) account() bool {
 	case !j.said.Known:
 		j.fault(Lost, j.user.ID, "there is no such account")
 	case j.said.Stuck != "" && j.user.Loss:
-		j.excused[j.user.ID] = true // the session names a write that is lost
+		j.excused[j.user.ID] = true // the session contains a lost write
 	case j.said.Stuck != "":
 		j.fault(Stuck, j.user.ID, "%s", j.said.Stuck)
 	}

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	pause = 100 * time.Millisecond // before the second try of an act, doubled for each further one
+	pause = 100 * time.Millisecond // before the first retry of an action, doubled for each further one
 	avoid = 3 * time.Second        // for which a node that did not answer is tried last
 	kept  = 100                    // newest posts of a user that are still read, edited and deleted
 )
@@ -38,7 +38,7 @@ const (
 type Crowd struct {
 	Journal *Journal
 	Tally   *loadgen.Tally
-	Tries   int // of one act, each at a random node
+	Tries   int // per action, each at a random node
 
 	mu     sync.Mutex
 	people []*Person
@@ -54,7 +54,7 @@ type Person struct {
 	token, session string
 }
 
-// Note is a post that its author's client remembers, with the acts on it.
+// Note is a post that its author's client remembers, with the actions on it.
 type Note struct {
 	ID   string
 	acts []Entry
@@ -107,7 +107,7 @@ func (c *Crowd) Post(ctx context.Context, via *loadgen.Nodes, p *Person, text st
 	})
 }
 
-// PostSound is Post with a sound. Its text must be unique.
+// PostSound is Post with an audio file. Its text must be unique.
 func (c *Crowd) PostSound(ctx context.Context, via *loadgen.Nodes, p *Person, text string) {
 	c.post(ctx, via, p, text, func(ctx context.Context, at *client.Client) (made social.Post, copies int, err error) {
 		var reply client.Reply
@@ -119,8 +119,8 @@ func (c *Crowd) PostSound(ctx context.Context, via *loadgen.Nodes, p *Person, te
 	})
 }
 
-// post creates a post as make does, which also returns on how many copies something else of it
-// is.
+// post creates a post by calling create, which also returns a number of copies. The journal records
+// the lower of that number and the post's own.
 func (c *Crowd) post(ctx context.Context, via *loadgen.Nodes, p *Person, text string, create func(context.Context, *client.Client) (social.Post, int, error)) {
 	var made social.Post
 	copies := 0
@@ -161,7 +161,7 @@ func (c *Crowd) change(ctx context.Context, via *loadgen.Nodes, p *Person, n *No
 	}
 }
 
-// Follow makes a person follow another, or ends that.
+// Follow makes a person follow or unfollow another.
 func (c *Crowd) Follow(ctx context.Context, via *loadgen.Nodes, p *Person, other string, follow bool) {
 	e, act := Entry{Act: Follow, Other: other}, (*client.Client).Follow
 	if !follow {
@@ -176,10 +176,9 @@ func (c *Crowd) Follow(ctx context.Context, via *loadgen.Nodes, p *Person, other
 
 type request = func(context.Context, *client.Client) error
 
-// write sends an act to one node after another until one acknowledges it, and returns its
-// entry for the journal. If the outcome of an attempt is unknown, it adds that to the
-// journal immediately, since the act may take effect even if a later attempt is
-// acknowledged too.
+// write sends an action to one node after another until one acknowledges it, and returns its entry
+// for the journal. If the outcome of an attempt is unknown, it adds that to the journal
+// immediately, since that attempt may take effect even if a later one is acknowledged too.
 func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entry, act request) (Entry, bool) {
 	e.User, e.Begun = p.ID, c.Journal.Marks()
 	unknown := false
@@ -211,14 +210,14 @@ func (c *Crowd) write(ctx context.Context, via *loadgen.Nodes, p *Person, e Entr
 	return e, false
 }
 
-// watch returns a context that sets sent when a request has been written to a connection.
-// The error does not tell this: net/http resends a request whose connection broke, and
-// then returns the second attempt's error.
+// watch returns a context that sets sent when a request has been written to a connection. The error
+// does not show this: net/http resends a request whose connection broke, and then returns the
+// second attempt's error.
 func watch(ctx context.Context, sent *atomic.Bool) context.Context {
 	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
 }
 
-// unknown records an act of unknown outcome.
+// unknown records an action of unknown outcome.
 func (c *Crowd) unknown(p *Person, e Entry) {
 	if e.Act == SignUp {
 		return
@@ -282,8 +281,8 @@ func (c *Crowd) ReadPost(ctx context.Context, via *loadgen.Nodes, p *Person, n *
 	}
 }
 
-// ReadHome reads the newest posts of the home timeline. The person's own must be there at
-// once.
+// ReadHome reads the newest posts of the home timeline. The person's own posts must appear
+// immediately.
 func (c *Crowd) ReadHome(ctx context.Context, via *loadgen.Nodes, p *Person) {
 	var page social.Page[social.Post]
 	_, node, err := c.ask(ctx, via, p, Reads, func(ctx context.Context, at *client.Client) (err error) {
@@ -313,7 +312,7 @@ func (c *Crowd) ReadOther(ctx context.Context, via *loadgen.Nodes, p *Person, ot
 	})
 }
 
-// see compares an answer about a person's own post with what the person's session must
+// checkOwnPost compares an answer about a person's own post with what the person's session must
 // show. An empty text is not compared.
 func (c *Crowd) see(p *Person, id string, node int, asked string, stands bool, text string) {
 	at := slices.IndexFunc(p.Posts, func(n *Note) bool { return n.ID == id })

@@ -52,7 +52,7 @@ func fine(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprint(w, `{"id":"p"}`)
 }
 
-// after answers the first request by first, and all others by then.
+// after serves the first request with first, and all others with then.
 func after(first, then http.HandlerFunc) http.HandlerFunc {
 	answers := make(chan http.HandlerFunc, 1)
 	answers <- first
@@ -72,7 +72,7 @@ func status(code int) http.HandlerFunc {
 
 func dropped(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
 
-// outcomes returns the copies of each entry of an act.
+// outcomes returns the copies of each entry of an action.
 func (c testCrowd) outcomes(act Act) []int {
 	var copies []int
 	for _, e := range c.Journal.Entries() {

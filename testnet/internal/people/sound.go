@@ -11,13 +11,13 @@ import (
 	"grapevine/services/social"
 )
 
-// SoundOf returns a sound that is kept as it is, of 60 KB and other bytes for each text.
+// SoundOf returns a 60 KB audio file that nodes store unchanged. Its bytes differ for each text.
 func SoundOf(text string) []byte {
 	return append([]byte("ID3\x04\x00\x00\x00\x00\x00\x00"), bytes.Repeat([]byte(text+"\n"), 60_000/(len(text)+1))...)
 }
 
-// listen reads the sounds of a post, and returns what is wrong with them. The description of a
-// sound is the text that it was made of.
+// checkSounds reads the audio files of a post, and returns what is wrong with them. The description
+// of a file is the text that it was generated from.
 func listen(ctx context.Context, at *client.Client, post social.Post) (wrong string, err error) {
 	for _, m := range post.Media {
 		var got bytes.Buffer
@@ -34,7 +34,7 @@ func listen(ctx context.Context, at *client.Client, post social.Post) (wrong str
 	return "", nil
 }
 
-// isThere reports whether a node has the sound of a URL, which may be empty.
+// soundExists reports whether a node has the audio file at a URL, which may be empty.
 func isThere(ctx context.Context, at *client.Client, url string) (bool, error) {
 	if url == "" {
 		return false, nil

@@ -27,7 +27,7 @@ type person struct {
 	Follows []string `json:"follows"`
 }
 
-// note is a post. As labels it, so that replies can name it in Re.
+// note is a post. As labels it, so that replies can refer to it in Re.
 type note struct {
 	By   string `json:"by"`
 	Text string `json:"text"`
@@ -78,8 +78,8 @@ func addPosts(d *dataset.Dataset, notes []note, byName map[string]int) error {
 	return nil
 }
 
-// Reserved returns a function that reports whether a username, in lower case, belongs to
-// the village, or is refused by the nodes.
+// Reserved returns a function that reports whether a username, in lower case, belongs to the sample
+// data or is rejected by the nodes.
 func Reserved(d *dataset.Dataset) func(username string) bool {
 	names := map[string]bool{}
 	for _, u := range d.Users {

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// Act is one step of a schedule: a client's call, or a fault or change of the cluster.
-// Nodes, sessions, rows and people are counted from 1; 0 means none. An act that makes no
-// sense at its time, such as a restart of a running node, does nothing. Any part of a
-// schedule is therefore a valid schedule.
+// Action is one step of a schedule: a client's call, or a fault or change of the cluster. Nodes,
+// sessions, rows and people are counted from 1; 0 means none. An action that makes no sense at its
+// time, such as a restart of a running node, does nothing. Any part of a schedule is therefore a
+// valid schedule.
 type Act struct {
-	After   time.Duration `json:"after"` // since the act before
+	After   time.Duration `json:"after"` // since the previous action
 	Kind    string        `json:"kind"`
 	Node    int           `json:"node,omitempty"`
 	Peer    int           `json:"peer,omitempty"` // the other node
@@ -36,7 +36,7 @@ func (a Act) String() string {
 	return b.String()
 }
 
-// Schedule describes one run: a cluster, its network, and the acts.
+// Schedule describes one run: a cluster, its network, and the actions.
 type Schedule struct {
 	Seed      uint64        `json:"seed"` // of the network, the disks, and all random choices
 	Nodes     int           `json:"nodes"`
@@ -46,7 +46,7 @@ type Schedule struct {
 	Acts      []Act         `json:"acts,omitempty"`
 }
 
-// Write writes the schedule to a file, an act on each line.
+// Write writes the schedule to a file, one action per line.
 func (s Schedule) Write(path string) error {
 	head := s
 	head.Acts = nil

@@ -16,11 +16,11 @@ import (
 // quickDelay is the longest message delay at which every owner answers a read in time.
 const quickDelay = 50 * time.Millisecond
 
-// faultCount tells when an app must read its own writes: those that it made in a whole cluster,
-// through the crash of any one node. Slow disks and wrong clocks do not count.
+// faultCount determines when an app must read its own writes: those made in a healthy cluster must
+// stay visible through the crash of any one node. Slow disks and wrong clocks do not count.
 type faultCount struct {
 	weight  atomic.Int64 // of all faults so far: 1 for a crash, 2 for any other
-	atCheck int64        // the weight when the cluster was last found whole
+	atCheck int64        // the weight when the cluster was last found healthy
 }
 
 func (c *faultCount) note(k kind) {
@@ -134,8 +134,8 @@ func (p *app) read(node int) {
 	}
 }
 
-// appRename changes the display name through one node, and reads it through another. The form
-// could have a picture, so the first node serves it itself.
+// appRename changes the display name through one node, and reads it through another. The form could
+// contain an image, so the first node does not forward it.
 func (w *world) appRename(a Act) {
 	name, holds := string(w.value()), w.promise()
 	form := "--b\r\nContent-Disposition: form-data; name=\"display_name\"\r\n\r\n" + name + "\r\n--b--\r\n"
@@ -150,7 +150,7 @@ func (w *world) appRename(a Act) {
 	})
 }
 
-// judgeApps has every app read its posts in a cluster that is whole.
+// judgeApps has every app read its posts in a healthy cluster.
 func (w *world) judgeApps() {
 	for i, peer := range w.peers {
 		if peer.up() {

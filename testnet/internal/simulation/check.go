@@ -16,7 +16,7 @@ const (
 	// settleTime is the time within which a cluster without faults must settle.
 	settleTime = 3 * time.Minute
 	settlePoll = 500 * time.Millisecond
-	// healedDelay is the maximum delay of a message meanwhile.
+	// healedDelay is the maximum delay of a message while the cluster settles.
 	healedDelay = 20 * time.Millisecond
 )
 
@@ -68,8 +68,8 @@ func (w *world) check(Act) {
 	w.crowd.Journal.Add(people.Entry{Act: people.Settled, Copies: disks})
 }
 
-// speedUp frees all disks and makes them and all links quick. It returns the function that restores the
-// schedule's network conditions.
+// speedUp frees all disks and makes them and all links fast. It returns the function that restores
+// the schedule's network conditions.
 func (w *world) speedUp() (restore func()) {
 	w.net.SetAll(simnet.Conditions{MinDelay: minDelay, MaxDelay: healedDelay})
 	for _, p := range w.peers {
@@ -191,15 +191,15 @@ func (w *world) missingCopies() *fault {
 	return nil
 }
 
-// remainders finds metadata that must be gone once all owners have every write.
+// leftoverMetadata finds metadata that must be gone once all owners have every write.
 func (w *world) remainders() *fault {
 	for _, p := range w.peers {
 		n, _ := p.running()
 		if n == nil {
 			continue
 		}
-		// Metadata that ends a lost write is kept, because a forgotten machine might
-		// still return and bring that write.
+		// Metadata that removes a lost write is kept, because a forgotten machine might still
+		// return with that write.
 		lost := int64(w.ledger.unsure())
 		if t := n.Store().Totals(); t.LogEntries > lost || t.Marks > lost || t.HintBytes != 0 || t.Moved != 0 {
 			return &fault{LogsEmpty, fmt.Sprintf("%s still has %+v", p.id, t)}
@@ -260,8 +260,8 @@ func (w *world) judgeRows() {
 // cacheLease is the longest that a node serves a cached row without hearing from its owner.
 const cacheLease = time.Second
 
-// judgeCaches compares what requests read on each node with what the owners have. It leaves all rows in
-// all caches, for the acts that follow.
+// judgeCaches compares what requests read on each node with what the owners have. It leaves all
+// rows in all caches, for the actions that follow.
 func (w *world) judgeCaches() {
 	keys := make([]store.Key, rows)
 	for i := range keys {

@@ -19,17 +19,16 @@ const (
 	family  store.Family = 200
 	fieldID uint8        = 1
 
-	// callTime bounds a client's call; a node that has not answered after
-	// hangTime more has hung.
+	// callTime is the timeout of a client's call; a node that has not answered after a further
+	// hangTime has hung.
 	callTime = 10 * time.Second
 	hangTime = time.Minute
 
-	queueLen  = 1024 // acts that may wait for a client
+	queueLen  = 1024 // maximum actions queued for a client
 	bulkBytes = 100 << 10
 )
 
-// key is the key of a row of a schedule. The rows lie in three of the eight
-// partitions.
+// key is the key of a row of a schedule. The rows are in three of the eight partitions.
 func key(row int) store.Key {
 	return store.Key{Slot: store.Slot(row%3<<14 | row), Family: family, Sort: fmt.Sprint("row-", row)}
 }
@@ -47,7 +46,7 @@ type session struct {
 	tasks   []task
 }
 
-// own is a row that the session has written to, and the write.
+// ownWrite is a write of the session, with the key of its row.
 type own struct {
 	key  store.Key
 	seen store.Seen
@@ -76,7 +75,7 @@ func (w *world) bulk(a Act) {
 	w.write(a, store.Mutation{Key: key(a.Row), Op: store.Put, Value: value}, false)
 }
 
-// flash puts a row on one node and removes it on another immediately after, so that the
+// putAndRemove puts a row on one node and removes it on another immediately after, so that the
 // removal may reach any replica before the birth.
 func (w *world) flash(a Act) {
 	k, value := key(a.Row), w.value()

@@ -55,7 +55,7 @@ func (w *world) loseDisk(a Act) {
 	w.forgetShown(p)
 }
 
-// rollBack restores a disk to its state of some commits ago.
+// rollBack restores a disk to its state a number of commits earlier.
 func (w *world) rollBack(a Act) {
 	p := w.peer(a.Node)
 	if p == nil || w.others(p) == 0 {

@@ -15,15 +15,15 @@ import (
 	"grapevine/store"
 )
 
-// upload is a file that a session was told is kept.
+// upload is a file whose upload was acknowledged to a session.
 type upload struct {
 	id, text string
 	kept     promise  // of its content
 	removing bool     // it may be gone
-	removed  *promise // nil if no reply said that it is gone
+	removed  *promise // nil unless a reply confirmed its removal
 }
 
-// upload keeps a file. Files for the same row have the same content, and therefore share it.
+// upload stores a file. Files for the same row have the same content, and therefore share it.
 func (w *world) upload(a Act) {
 	s, f := w.session(a), &upload{text: fmt.Sprint("content ", a.Row)}
 	s.queue <- func() {
@@ -74,8 +74,9 @@ func (s *session) removeFile(a Act, f *upload) {
 	}
 }
 
-// judgeFiles compares the files with what sessions were told, while these are idle. The owners
-// of blocks may take consequenceTime to hear what is used. What holds is then on all disks.
+// judgeFiles compares the files with the replies that sessions got, while the sessions are idle.
+// The owners of blocks may take propagationTime to learn which are in use. Every promise that still
+// holds then covers all disks.
 func (w *world) judgeFiles(disks int) {
 	deadline := time.Now().Add(consequenceTime)
 	for {

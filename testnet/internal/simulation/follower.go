@@ -15,11 +15,11 @@ import (
 	"grapevine/services/social"
 )
 
-// followTime bounds one reading of the change feed, which may wait for a node that is away.
+// followTime is the timeout of one read of the change feed, which may wait for an unreachable node.
 const followTime = 5 * time.Second
 
-// follower keeps what the change feed tells, from one node after another. It makes one request at
-// a time.
+// follower stores the objects that the change feed reports, reading from one node after another. It
+// makes one request at a time.
 type follower struct {
 	w       *world
 	queue   chan func()
@@ -38,8 +38,8 @@ func (f *follower) work() {
 	}
 }
 
-// read takes changes from a node until the reader has everything, or for some time. It reports
-// whether it has everything.
+// read reads changes from a node until the follower has caught up, or for the duration d. It
+// reports whether it has caught up.
 func (f *follower) read(node int, d time.Duration) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	defer cancel()
@@ -77,7 +77,7 @@ func (f *follower) take(c client.Change) error {
 	return nil
 }
 
-// difference returns an object that is not the same for two followers, "" if there is none.
+// difference returns an object that differs between two followers, or "" if there is none.
 func (f *follower) difference(o *follower) string {
 	for name := range f.objects {
 		if f.objects[name] != o.objects[name] {
@@ -97,7 +97,8 @@ func (w *world) followChanges(n int) {
 	w.follower.queue <- func() { w.follower.read(n%len(w.peers)+1, followTime) }
 }
 
-// judgeFollower compares what the follower has with what a new reader is told by another node.
+// judgeFollower compares the follower's objects with those that a new reader gets from another
+// node.
 func (w *world) judgeFollower() {
 	var up []int
 	for _, p := range w.peers {

@@ -15,12 +15,12 @@ const (
 	workQueue = "work"
 	// leaseTime is how long workers lease jobs.
 	leaseTime = 5 * time.Second
-	// doneTime is how long the last job may take in a cluster without faults. A job is due, and a
-	// lease ends, by the clock of the node that said so, and the next leader may have another.
+	// doneTime is how long the last job may take in a cluster without faults. Due times and lease
+	// expiry follow the clock of the node that set them, and the next leader's clock may differ.
 	doneTime = consequenceTime + 2*mostSkew*time.Second
 )
 
-// task is a job that a session was told is kept.
+// task is a job that was acknowledged to a session.
 type task struct {
 	id      string
 	payload string
@@ -28,7 +28,7 @@ type task struct {
 	kept    promise
 }
 
-// employer returns the account that has the queue of a row.
+// queueOwner returns the account that owns the queue of a row.
 func employer(row int) social.Identity {
 	return social.Identity{User: social.DerivedID(uint16(key(row).Slot), time.UnixMilli(0), "an employer")}
 }
@@ -51,8 +51,8 @@ func (w *world) addJob(a Act) {
 	}
 }
 
-// work has a worker lease jobs and complete them. Those of every second session are gone before they
-// come to the first one.
+// work has a worker lease jobs and complete them. The workers of every second session disappear
+// before they start the first job.
 func (w *world) work(a Act) {
 	s, who := w.session(a), employer(a.Row)
 	s.queue <- func() {
@@ -80,8 +80,8 @@ func do(ctx context.Context, n *node.Node, who social.Identity, j social.LeasedJ
 	return err
 }
 
-// finishJobs has workers do what waits, until all jobs are done that sessions were told are kept,
-// and have their results. Sessions are idle meanwhile. It reports whether there were any jobs.
+// finishJobs has workers process the waiting jobs, until all acknowledged jobs are done and have
+// their results. Sessions are idle meanwhile. It reports whether there were any jobs.
 func (w *world) finishJobs() bool {
 	deadline, some := time.Now().Add(doneTime), false
 	for _, s := range w.sessions {
@@ -104,8 +104,8 @@ func (w *world) finishJobs() bool {
 	return some
 }
 
-// finish does what waits in the queue of a job, unless that is done. It returns what is wrong with
-// the job, if anything.
+// finish processes the queue of a job, unless that job is done. It returns what is wrong with the
+// job, if anything.
 func (w *world) finish(t task) string {
 	ctx, n := context.Background(), w.anyUp()
 	j, err := n.Jobs().Get(ctx, t.who, t.id)

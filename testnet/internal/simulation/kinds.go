@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// kind describes the acts of one name.
+// kind describes one kind of action.
 type kind struct {
 	weight int               // relative frequency
 	group  string            // a schedule has all kinds of a group or none; "" means always
-	unit   string            // of Act.N
+	unit   string            // of Action.N
 	when   func(*maker) bool // whether it makes sense now; nil means always
 	draw   func(*maker, *Act)
 	do     func(*world, Act)
 }
 
-// mostSkew is by how many seconds a clock is wrong at most.
+// maxSkew is the maximum clock error, in seconds.
 const mostSkew = 300
 
-// kinds lists all kinds of acts by name.
+// kinds lists all kinds of actions by name.
 var kinds = map[string]kind{
 	"put":    {20, "", "durability", nil, (*maker).fresh, (*world).put},
 	"bulk":   {8, "bulk", "durability", nil, (*maker).durability, (*world).bulk},
@@ -89,7 +89,7 @@ func (m *maker) someUp() bool   { return len(m.down) < m.nodes }
 func (m *maker) someDown() bool { return len(m.down) > 0 }
 func (m *maker) someFull() bool { return len(m.full) > 0 }
 
-// flash draws a client, a row, and a second node.
+// putAndRemove draws a client, a row, and a second node.
 func (m *maker) flash(a *Act) {
 	m.row(a)
 	a.Peer = 1 + (a.Node+m.rng.IntN(m.nodes-1))%m.nodes
@@ -136,5 +136,5 @@ func (m *maker) slowLink(a *Act)  { m.two(a); a.N = 50 + m.rng.IntN(2000) }
 func (m *maker) lossyLink(a *Act) { m.two(a); a.N = 10 + m.rng.IntN(60) }
 func (m *maker) garbage(a *Act)   { m.two(a); a.N = 1 + m.rng.IntN(200) }
 
-// Kinds returns the names of all kinds of acts, ascending.
+// Kinds returns the names of all kinds of actions, ascending.
 func Kinds() []string { return slices.Sorted(maps.Keys(kinds)) }

@@ -148,10 +148,10 @@ func (l *ledger) sure(w *written) bool {
 	return slices.ContainsFunc(w.promises, l.binds)
 }
 
-// binds is stands for a caller that holds l.mu.
+// holdsLocked is holds for a caller that has locked l.mu.
 func (l *ledger) binds(p promise) bool { return l.losses-p.losses < p.copies }
 
-// stands reports whether a promise must still be kept.
+// holds reports whether a promise must still be kept.
 func (l *ledger) stands(p promise) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

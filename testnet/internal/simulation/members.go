@@ -24,7 +24,7 @@ func (w *world) watch(p *peer) {
 	})
 }
 
-// bury stops the nodes that have left and discards their disks.
+// removeDeparted stops the nodes that have left and discards their disks.
 func (w *world) bury() {
 	for {
 		select {

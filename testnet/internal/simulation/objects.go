@@ -18,19 +18,19 @@ import (
 	"grapevine/store"
 )
 
-// bucketSlot has the objects, and no rows of a schedule.
+// bucketSlot holds the objects, and no rows of a schedule.
 const bucketSlot = 5
 
-// keysOfObjects are few, so that sessions meet.
+// keysOfObjects are few, so that sessions collide.
 var keysOfObjects = []string{"a", "a/b", "c"}
 
 var bucket = social.Bucket{Owner: social.DerivedID(bucketSlot, time.Unix(0, 0), "owner"), Name: "shared"}
 
-// placing is what a session did to an object: it put content with this MD5, or deleted it, if that
-// is "".
+// objectWrite is a session's change to an object: a put of content with this MD5, or a deletion if
+// that is "".
 type placing struct {
 	key, content string
-	told         bool // a reply said so
+	told         bool // a reply confirmed it
 }
 
 func (w *world) putObject(a Act) {
@@ -63,7 +63,8 @@ func (w *world) deleteObject(a Act) {
 	})
 }
 
-// place changes an object by do, unless prepare fails, and records what the session was told.
+// changeObject changes an object with do, unless prepare fails, and records the reply that the
+// session got.
 func (w *world) place(a Act, prepare func(context.Context, *node.Node, *placing) error, do func(context.Context, *node.Node, placing) error) {
 	s := w.session(a)
 	s.queue <- func() {
@@ -93,8 +94,9 @@ func sumOf(content []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// judgeObjects compares the objects with what sessions were told, while these are idle. What the
-// two sides of a split did to one object may take consequenceTime to be settled.
+// judgeObjects compares the objects with the replies that sessions got, while the sessions are
+// idle. Conflicting changes to one object from the two sides of a split may take propagationTime to
+// be resolved.
 func (w *world) judgeObjects() {
 	deadline := time.Now().Add(consequenceTime)
 	for {
@@ -114,7 +116,7 @@ func (w *world) judgeObjects() {
 }
 
 func (w *world) wrongObject() *fault {
-	if w.ledger.now() > 0 { // content and objects lie on different disks, and either may be lost
+	if w.ledger.now() > 0 { // content and objects are stored on different disks, and either may be lost
 		return nil
 	}
 	reader, referred, now := w.anyUp(), []string{}, map[string]string{}
@@ -159,8 +161,8 @@ func readObject(n *node.Node, o social.Object) error {
 	return err
 }
 
-// allowed returns what an object may be: what any session has made of it since it was judged
-// last, or what it was then, unless a session was told of a change.
+// allowed returns the contents that an object may have: any that a session wrote since the last
+// check, or the content at that check, unless a change was acknowledged since.
 func (w *world) allowed(key string) (contents []string) {
 	changed := false
 	for _, s := range w.sessions {

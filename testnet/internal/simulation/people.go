@@ -18,11 +18,11 @@ import (
 	"grapevine/testnet/internal/people"
 )
 
-// consequenceTime is the maximum time that the consequences of a write may take in a
+// propagationTime is the maximum time that the asynchronous effects of a write may take in a
 // cluster without faults.
 const consequenceTime = 2 * time.Minute
 
-// broken maps the faults of answers to people to the invariants that they break.
+// broken maps the fault kinds of package people to the invariants that they break.
 var broken = map[string]string{
 	people.Lost: AcknowledgedKept, people.Resurrected: DeletedStaysDeleted, people.Strange: RowsEqualModel,
 	people.Divided: Converged, people.Stuck: SessionMonotonic, people.Backwards: SessionMonotonic, people.Late: ConsequencesFollow,
@@ -57,7 +57,7 @@ func (p *person) account() *people.Person {
 	return p.me
 }
 
-// via returns the node of an act, for a request with the durability of the act.
+// via returns the node of an action, for a request with the action's durability.
 func (w *world) via(a Act) *loadgen.Nodes {
 	copies := ""
 	if a.N != 0 {
@@ -158,8 +158,8 @@ func (w *world) setFollow(a Act, follows bool) {
 // immediately.
 func (w *world) home(a Act) { w.as(a, w.crowd.ReadHome) }
 
-// judgePeople compares the API's answers with what people were promised: accounts and
-// posts immediately, home timelines within consequenceTime.
+// judgePeople compares the API's answers with what people were promised: accounts and posts
+// immediately, home timelines within propagationTime.
 func (w *world) judgePeople() {
 	for i, p := range w.peers {
 		if !p.up() {

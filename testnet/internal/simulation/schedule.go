@@ -16,14 +16,14 @@ const (
 	leastActs, mostActs = 150, 300
 )
 
-// maker draws a schedule. It tracks what its acts do to the nodes, so that few acts make
-// no sense.
+// generator draws a schedule. It tracks what its actions do to the nodes, so that few actions are
+// no-ops.
 type maker struct {
 	rng   *rand.Rand
 	nodes int   // that have been started
-	down  []int // of those
-	full  []int // disks
-	last  int   // row that was put
+	down  []int // those of them that are down
+	full  []int // nodes with a full disk
+	last  int   // the row that was put last
 }
 
 // NewSchedule draws the schedule of a seed. It is the same for the same seed.
@@ -61,8 +61,7 @@ func (m *maker) delay() time.Duration {
 	return time.Duration(1+m.rng.IntN(30)) * time.Millisecond
 }
 
-// swarm chooses the kinds of acts: those without a group, and those of about half the
-// groups.
+// swarm chooses the kinds of actions: those without a group, and those of about half the groups.
 func (m *maker) swarm() (names []string, weights []int) {
 	chosen := map[string]bool{}
 	for _, name := range Kinds() {
@@ -92,8 +91,8 @@ func (m *maker) weighted(weights []int) int {
 	panic("simulation: weights do not add up")
 }
 
-// pause draws the time between two acts: mostly so short that they overlap, and sometimes
-// long enough for timeouts to expire.
+// pause draws the time between two actions: mostly so short that they overlap, and sometimes long
+// enough for timeouts to expire.
 func (m *maker) pause() time.Duration {
 	switch roll := m.rng.IntN(100); {
 	case roll < 70:
@@ -117,7 +116,7 @@ func (m *maker) running() int {
 	return m.node()
 }
 
-// fall draws a node to go down.
+// takeDown draws a node to go down.
 func (m *maker) fall() int {
 	n := m.running()
 	if !slices.Contains(m.down, n) {
@@ -126,7 +125,7 @@ func (m *maker) fall() int {
 	return n
 }
 
-// rise draws a node to come up, one that is down if there is one.
+// bringUp draws a node to come up, one that is down if there is one.
 func (m *maker) rise() int {
 	if len(m.down) == 0 {
 		return m.node()
@@ -137,7 +136,7 @@ func (m *maker) rise() int {
 	return n
 }
 
-// two draws a node and another.
+// two draws two different nodes.
 func (m *maker) two(a *Act) {
 	a.Node = m.node()
 	a.Peer = 1 + (a.Node+m.rng.IntN(m.nodes-1))%m.nodes

@@ -51,7 +51,7 @@ func TestAScheduleReadsAsItWasWritten(t *testing.T) {
 	}
 }
 
-// Three acts make the failure, however many others surround them.
+// Three actions cause the failure, however many others surround them.
 func TestShrinkingLeavesNothingThatCanBeLeftOut(t *testing.T) {
 	t.Parallel()
 	s := simulation.NewSchedule(1)

@@ -9,8 +9,8 @@ import (
 	"grapevine/store"
 )
 
-// shown records what was read of births from a peer's disk: true if the last read found
-// the birth, false if it no longer did.
+// seenBirths records the births that were read from a peer's disk: true if the last read found the
+// birth, false if it no longer did.
 type shown map[shownBirth]bool
 
 type shownBirth struct {
@@ -18,11 +18,11 @@ type shownBirth struct {
 	dot causal.Dot
 }
 
-// forgetShown discards what was read from a peer's disk, after that disk was replaced,
-// rolled back or forgotten.
+// forgetSeenBirths discards what was read from a peer's disk, after that disk was replaced, rolled
+// back or forgotten.
 func (w *world) forgetShown(p *peer) { clear(p.shown) }
 
-// look reads all ordinary rows on every owner that has caught up, like a client without a
+// checkOwners reads all ordinary rows on every owner that has caught up, like a client without a
 // token. A birth that a write has ended must not reappear there.
 func (w *world) look() {
 	for _, p := range w.peers {
@@ -74,14 +74,14 @@ func (w *world) partitionOf(s store.Slot) store.Partition {
 // up, before a new node must answer with complete data.
 const stableBefore = 5 * time.Second
 
-// young reports whether a node has started within the last second.
+// justStarted reports whether a node has started within the last second.
 func (p *peer) young() bool {
 	_, life := p.running()
 	return life != nil && time.Since(life.began) < time.Second
 }
 
-// lookAtYoung reads on nodes that have just started and can reach all others. Their
-// answers must contain everything that all owners had before.
+// checkNewlyStarted reads on nodes that have just started and can reach all others. Their answers
+// must contain everything that all owners had before.
 func (w *world) lookAtYoung() {
 	for _, p := range w.peers {
 		n, _ := p.running()

@@ -2,9 +2,9 @@ package simulation
 
 import "slices"
 
-// Shrink returns a smaller schedule that still fails, found by delta debugging (Zeller,
-// Hildebrandt 2002). If there are enough tries, no act of it can be left out. fails
-// reports whether a schedule fails in the same way.
+// Shrink returns a smaller schedule that still fails, found by delta debugging (Zeller, Hildebrandt
+// 2002). If there are enough tries, none of its actions can be removed. fails reports whether a
+// schedule fails in the same way.
 func Shrink(s Schedule, tries int, fails func(Schedule) bool) Schedule {
 	r := &reduction{best: s, tries: tries, fails: fails}
 	for parts := 2; len(r.best.Acts) > 1 && r.tries > 0; {
@@ -27,7 +27,7 @@ func Shrink(s Schedule, tries int, fails func(Schedule) bool) Schedule {
 // reduction is a search for a smaller schedule.
 type reduction struct {
 	best  Schedule
-	tries int // that are left
+	tries int // remaining
 	fails func(Schedule) bool
 }
 
@@ -43,8 +43,8 @@ func (r *reduction) try(s Schedule) bool {
 	return true
 }
 
-// leaveOut tries to leave out one of a number of equal parts. It begins with the last,
-// since acts after the failure are irrelevant.
+// leaveOut tries to remove one of a number of equal parts. It begins with the last, since actions
+// after the failure are irrelevant.
 func (r *reduction) leaveOut(parts int) bool {
 	n := len(r.best.Acts)
 	for i := parts - 1; i >= 0; i-- {
@@ -58,7 +58,7 @@ func (r *reduction) leaveOut(parts int) bool {
 	return false
 }
 
-// soften tries fewer nodes, and a network without loss and duplicates.
+// simplify tries fewer nodes, and a network without loss and duplicates.
 func (r *reduction) soften() {
 	for r.best.Nodes > 1 {
 		s := r.best

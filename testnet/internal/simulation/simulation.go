@@ -1,7 +1,7 @@
-// Package simulation runs complete nodes, wired as in production, on in-memory disks, a
-// simulated network and virtual time. Each seed determines a schedule of faults. The
-// behaviour of the nodes is compared with an independent record of what they promised. A
-// schedule that breaks an invariant is shrunk until no act can be left out.
+// Package simulation runs complete nodes, wired as in production, on in-memory disks, a simulated
+// network and virtual time. Each seed determines a schedule of faults. The behaviour of the nodes
+// is compared with an independent record of what they promised. A schedule that breaks an invariant
+// is shrunk until no action can be removed.
 package simulation
 
 import (
@@ -17,10 +17,10 @@ type Result struct {
 	Writes    int           `json:"writes"`            // that nodes coordinated
 }
 
-// lookEvery is the number of acts between two reads of all owners.
+// checkOwnersEvery is the number of actions between two reads of all owners.
 const lookEvery = 8
 
-// longest bounds the virtual time of a run; a run that takes longer hangs.
+// maxRunTime is the maximum virtual time of a run; a run that takes longer has hung.
 const longest = 24 * time.Hour
 
 // Run performs a schedule and checks the invariants until one fails. It writes a trace to

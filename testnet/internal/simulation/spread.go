@@ -12,8 +12,9 @@ import (
 // spreadTime is how long a node may serve a deleted row although it has a link to an owner with the deletion.
 const spreadTime = 5 * time.Second
 
-// spread removes a row that all nodes have cached, and checks how long they go on serving it. Links that are cut
-// stay cut, and nodes that are down stay down. All other faults end, since they slow everything by any amount.
+// spread removes a row that all nodes have cached, and checks how long they keep serving it. Links
+// that are cut stay cut, and nodes that are down stay down. All other faults end, since they can
+// cause unbounded delays.
 func (w *world) spread(a Act) {
 	defer w.speedUp()()
 	for _, p := range w.peers {
@@ -40,7 +41,7 @@ func (w *world) spread(a Act) {
 	}
 	for began := time.Now(); time.Since(began) < spreadTime; time.Sleep(cacheLease / 2) {
 		for _, p := range w.peers {
-			served(p, k) // which keeps its lease
+			served(p, k) // reading keeps its cache lease alive
 		}
 	}
 	for _, p := range w.peers {
@@ -67,7 +68,8 @@ func served(p *peer, k store.Key) crdt.Row {
 	return row
 }
 
-// endedAt returns those births that a node, as an owner which has caught up, knows and no longer has.
+// endedAt returns the births that a node, as an owner that has caught up, has seen and no longer
+// has.
 func (w *world) endedAt(p *peer, k store.Key, births []crdt.Birth) []crdt.Birth {
 	n, _ := p.running()
 	if n == nil {

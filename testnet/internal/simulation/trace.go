@@ -20,10 +20,10 @@ type Failure struct {
 
 // The invariants.
 const (
-	AcknowledgedKept    = "acknowledged-kept"     // a write on k copies outlives k-1 disks
+	AcknowledgedKept    = "acknowledged-kept"     // a write on k copies survives the loss of k-1 disks
 	Converged           = "converged"             // all owners hold equal bytes and vectors
 	DeletedStaysDeleted = "deleted-stays-deleted" // rows that a write removed do not reappear
-	DotsUnique          = "dots-unique"           // no dot names two writes
+	DotsUnique          = "dots-unique"           // no two writes share a dot
 	WritesOnce          = "writes-once"           // no client's write is made twice
 	RowsEqualModel      = "rows-equal-model"      // rows equal those of the model
 	SessionMonotonic    = "session-monotonic"     // a session's reads include its writes
@@ -31,14 +31,14 @@ const (
 	CachesCurrent       = "caches-current"        // after its lease, no cache serves a row that has changed
 	DeletionsSpread     = "deletions-spread"      // a node that reaches an owner with a deletion soon stops serving the row
 	BlocksEqual         = "blocks-equal"          // all owners hold the blocks that files use
-	FilesReferred       = "files-referred"        // files go with the objects that have them
+	FilesReferred       = "files-referred"        // files are deleted with the objects that refer to them
 	CopiesRestored      = "copies-restored"       // every partition has all its copies
 	LogsEmpty           = "logs-empty"            // logs, marks, hints and moved copies are removed
 	NoGoroutineLeft     = "no-goroutine-left"     // no goroutine outlives its owner
 	NoPanic             = "no-panic"              // no node panics
-	ConsequencesFollow  = "consequences-follow"   // all consequences of writes arrive
+	ConsequencesFollow  = "consequences-follow"   // all asynchronous effects of writes arrive
 	JobsDone            = "jobs-done"             // a job that was accepted is done, and has its result
-	ChangesTold         = "changes-told"          // who follows the changes has what the cluster has
+	ChangesTold         = "changes-told"          // a reader of the change feed has the same data as the cluster
 	Starts              = "starts"                // a node with space on its disk starts
 	Terminates          = "terminates"            // calls end
 )

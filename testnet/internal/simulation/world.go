@@ -39,8 +39,8 @@ const minDelay = 100 * time.Microsecond
 // syncTime is the duration of a disk sync, unless the disk is slow.
 const syncTime = 500 * time.Microsecond
 
-// world is a cluster of complete nodes, its clients, and the record of what the clients
-// were promised. One goroutine, the driver, performs the acts.
+// world is a cluster of complete nodes, its clients, and the record of what the clients were
+// promised. One goroutine, the driver, performs the actions.
 type world struct {
 	schedule Schedule
 	trace    *trace
@@ -59,8 +59,8 @@ type world struct {
 	faults    faultCount
 	crowd     *people.Crowd
 	objects   map[string]string // the content of objects at the last check, by key
-	web       *client.Client    // of no node
-	follower  *follower         // of the changes
+	web       *client.Client    // not bound to a node
+	follower  *follower         // of the change feed
 	clients   sync.WaitGroup
 	watchers  sync.WaitGroup // of nodes that leave
 
@@ -75,7 +75,7 @@ type peer struct {
 	blocks *blocks.Memory // on the same disk
 	skew   atomic.Int64   // of its clock, in nanoseconds
 	weight uint32
-	founds bool // it founds the cluster at its first start
+	founds bool // it bootstraps the cluster at its first start
 	member bool // its disk belongs to a member of the cluster
 	gone   bool // it has left, and its disk was discarded
 	shown  shown
@@ -186,7 +186,7 @@ func (w *world) start(p *peer) {
 	if !p.founds {
 		cfg.Join = []string{"node-1:7402"}
 	}
-	p.member, p.founds = p.member || p.founds, false // nobody founds a cluster twice
+	p.member, p.founds = p.member || p.founds, false // a cluster is bootstrapped only once
 	net := w.net.Join(p.id, p2p.Addrs{HTTP: string(p.id) + ":7400"})
 	n, err := node.Assemble(cfg, node.Deps{
 		Engine: p.disk, Blocks: p.blocks, Transport: net.Transport(), Broadcaster: net.Broadcaster(), Members: net.Members(),

@@ -21,7 +21,7 @@ const (
 	workQueue  = "torture"
 )
 
-// shop is an account with jobs, which workers do while nodes fail.
+// jobLoad is an account with jobs, which workers process while nodes fail.
 type shop struct {
 	*crowd
 	owner load.Account
@@ -42,7 +42,7 @@ func (s *shop) open(ctx context.Context) (err error) {
 	return err
 }
 
-// run adds jobs and does them until ctx ends.
+// run adds and processes jobs until ctx ends.
 func (s *shop) run(ctx context.Context) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
@@ -74,7 +74,7 @@ func (s *shop) add(ctx context.Context) {
 		return err
 	})
 	if err != nil || reply.Copies == 0 {
-		return // it may run, but need not
+		return // the job may or may not run
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -90,7 +90,7 @@ func (s *shop) work(ctx context.Context) int {
 		return err
 	})
 	for _, j := range leased {
-		// Should it fail, the job returns.
+		// If this fails, the job returns to the queue.
 		_, _ = s.nodes.Do(ctx, patience, func(ctx context.Context, c *client.Client) error {
 			_, err := s.owner.As(c).CompleteJob(ctx, j.ID, client.CompleteJob{Lease: j.Lease})
 			return err
@@ -99,8 +99,8 @@ func (s *shop) work(ctx context.Context) int {
 	return len(leased)
 }
 
-// finish does all jobs that are left, and returns a fault for each that was accepted and is not
-// to be had. The load must be paused.
+// finish processes all remaining jobs, and returns a fault for each accepted job that is missing.
+// The load must be paused.
 func (s *shop) finish(ctx context.Context) (faults []people.Fault) {
 	deadline := time.Now().Add(consequencesWithin)
 	s.mu.Lock()
@@ -119,8 +119,8 @@ func (s *shop) finish(ctx context.Context) (faults []people.Fault) {
 	return faults
 }
 
-// isDone reports whether a job is done, or may be lost with the disks that had it. Otherwise last
-// says what is known of it.
+// isDone reports whether a job is done, or may have been lost with the disks that held it.
+// Otherwise it stores the job's known state in last.
 func (s *shop) isDone(ctx context.Context, a accepted, last *string) bool {
 	losses := s.Journal.Losses()
 	if losses-a.losses >= a.copies {
@@ -133,7 +133,7 @@ func (s *shop) isDone(ctx context.Context, a accepted, last *string) bool {
 	})
 	if err != nil {
 		*last = err.Error()
-		return client.StatusOf(err) == http.StatusUnauthorized && losses > 0 // so may the account
+		return client.StatusOf(err) == http.StatusUnauthorized && losses > 0 // the account may be lost too
 	}
 	*last = fmt.Sprintf("it is %s after %d attempts", j.State, j.Attempts)
 	return j.State == social.JobDone

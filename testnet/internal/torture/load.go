@@ -12,18 +12,18 @@ import (
 	"grapevine/testnet/internal/people"
 )
 
-// Bounds of the load.
+// Limits of the load.
 const (
-	patience = 6 * time.Second // for one answer
-	tries    = 4               // of one act
+	patience = 6 * time.Second // for one reply
+	tries    = 4               // per action
 )
 
 // crowd is a number of clients. Each acts for some people.
 type crowd struct {
 	*people.Crowd
 	nodes *loadgen.Nodes
-	pause sync.RWMutex // held for reading during an act, and for writing to pause the load
-	rate  float64      // acts per second of all clients
+	pause sync.RWMutex // held for reading during an action, and for writing to pause the load
+	rate  float64      // actions per second of all clients
 	seed  uint64
 	// textOnly is set while some node runs a build without uploads, which answers them with 404.
 	textOnly atomic.Bool
@@ -37,7 +37,7 @@ type actor struct {
 	made       int // number of texts written
 }
 
-// run acts until ctx ends, with a number of concurrent clients.
+// run generates load until ctx ends, with a number of concurrent clients.
 func (l *crowd) run(ctx context.Context, clients int) {
 	var wait sync.WaitGroup
 	for i := range clients {
@@ -61,7 +61,7 @@ func (c *actor) run(ctx context.Context) {
 	}
 }
 
-// act performs a random act for one of the client's people.
+// step performs a random action for one of the client's people.
 func (c *actor) act(ctx context.Context) {
 	all := c.Everybody()
 	var mine []*people.Person

@@ -23,7 +23,7 @@ const copiesKept = 3
 // pairs is the number of pairs of people who use the later build in each mix.
 const pairs = 4
 
-// news records what was done with features that only the later build has.
+// featureResults records what was done with features that only the later build has.
 type news struct {
 	expected []expectation
 	unlisted bool // there are such posts
@@ -38,12 +38,12 @@ type expectation struct {
 	text string
 }
 
-// act uses the later build while some nodes still run the earlier one. Its new features
-// are used at the node that was restarted last, and other features at the node that is
-// restarted last of all. Several pairs of people do the same, since the owners of their
-// partitions run different mixes of builds.
+// useNewFeatures uses the later build while some nodes still run the earlier one. New features are
+// used at the most recently upgraded node, and other features at the node that is upgraded last.
+// Several pairs of people do the same, since the owners of their partitions run different mixes of
+// builds.
 //
-// It returns the acts that are to follow a while later, when the first have had their consequences.
+// It returns the actions to run a while later, when the first ones have taken effect.
 func (u *upgrade) act(ctx context.Context, later int) (rest []func()) {
 	if later == 0 {
 		return nil
@@ -57,7 +57,7 @@ func (u *upgrade) act(ctx context.Context, later int) (rest []func()) {
 	return rest
 }
 
-// novelty uses features that only the later build has.
+// featureUser uses features that only the later build has.
 type novelty struct {
 	*upgrade
 	ctx          context.Context
@@ -71,8 +71,8 @@ type guest struct {
 	client *client.Client
 }
 
-// both lets two new people use features that the earlier build does not have, or does not
-// know all consequences of.
+// exercisePair has two new people use features that the earlier build lacks, or whose effects it
+// implements only in part.
 func (n *novelty) both(ann, ben string) {
 	a, b := n.meet(n.ours, ann), n.meet(n.theirs, ben)
 	if a == nil || b == nil {
@@ -129,10 +129,10 @@ func (n *novelty) both(ann, ben string) {
 	}
 }
 
-// quietWord is the text and the hashtag of the unlisted posts.
+// unlistedWord is the text and the hashtag of the unlisted posts.
 const quietWord = "sottovoce"
 
-// unlisted lets a guest make an unlisted post.
+// unlisted has a guest create an unlisted post.
 func (n *novelty) unlisted(who *guest) {
 	post, ok := n.do(n.ours, who, "an unlisted post", func(c *client.Client) (string, error) {
 		p, err := c.Post(n.ctx, client.NewPost{Text: quietWord + " #" + quietWord, Visibility: social.Unlisted, Key: quietWord})
@@ -146,8 +146,8 @@ func (n *novelty) unlisted(who *guest) {
 	}
 }
 
-// keptQuiet checks that no node, of either build, shows an unlisted post in a public list, or fails
-// because of one.
+// checkUnlisted checks that no node, of either build, shows an unlisted post in a public list, or
+// fails because of one.
 func (u *upgrade) keptQuiet(ctx context.Context) {
 	if !u.news.unlisted {
 		return
@@ -200,7 +200,7 @@ func (n *novelty) fault(at *loadgen.Node, who, what string, err error) {
 	n.load.Fault(people.Fault{Kind: people.Lost, Node: at.Index, User: who, Thing: what, Detail: err.Error()})
 }
 
-// meet creates an account at a node. If that fails, it records a fault and returns nil.
+// signUp creates an account at a node. If that fails, it records a fault and returns nil.
 func (n *novelty) meet(at *loadgen.Node, name string) *guest {
 	one := loadgen.Connect(patience, at.Base())
 	defer one.Close()
@@ -228,7 +228,7 @@ func (n *novelty) expect(what string, who *guest, text string, look func(context
 	n.news.expected = append(n.news.expected, expectation{what, who.Account, look, text})
 }
 
-// whole waits until every node shows all expected results of the later build's features.
+// awaitResults waits until every node shows all expected results of the later build's features.
 func (u *upgrade) whole(ctx context.Context) {
 	deadline := time.Now().Add(consequencesWithin)
 	for _, at := range u.load.nodes.All() {

@@ -19,9 +19,9 @@ const (
 	OneWay   = "one-way"   // nodes that receive but cannot send
 	Lossy    = "lossy"     // packets lost and delayed on all links, or one node's
 	FullDisk = "full disk" // no space left, and space again
-	Rollback = "rollback"  // the data directory set back to an older copy
-	Replace  = "replace"   // a disk lost for good: forget the node, start an empty one
-	Forget   = "forget"    // a dead node forgotten, that returns
+	Rollback = "rollback"  // the data directory restored from an older copy
+	Replace  = "replace"   // a disk lost permanently: forget the node, start an empty one
+	Forget   = "forget"    // a dead node is forgotten, and then returns
 	Join     = "join"      // a new node
 	Leave    = "leave"     // a node leaves the cluster
 
@@ -33,10 +33,10 @@ const (
 	settle = "settle"
 )
 
-// Kinds are the faults that a plan may hold.
+// Kinds are the faults that a plan may contain.
 var Kinds = []string{Kill, KillAll, Pause, Cut, OneWay, Lossy, FullDisk, Rollback, Replace, Forget, Join, Leave}
 
-// labOnly are those that need a network or disk of the node's own.
+// labOnly are the faults that need each node to have its own network or disk.
 var labOnly = []string{OneWay, Lossy, FullDisk}
 
 // Step is one step of a schedule.
@@ -70,15 +70,15 @@ type PlanConfig struct {
 	Without []string // kinds to leave out
 }
 
-// Bounds of schedules.
+// Limits of schedules.
 const (
 	settleEvery = time.Minute // longest time between two settle steps
-	fewest      = 3           // number of nodes at which none leaves any more
+	fewest      = 3           // number of nodes at which no more may leave
 	more        = 2           // maximum number of nodes in addition to those at the start
 )
 
-// Plan returns the schedule for a configuration, which is always the same. Its last step
-// is to settle.
+// Plan returns the schedule for a configuration. It is deterministic, and its last step is to
+// settle.
 func Plan(cfg PlanConfig) []Step {
 	p := &planner{PlanConfig: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, 0)), state: map[int]string{}}
 	for i := range cfg.Nodes {
@@ -153,7 +153,7 @@ func (p *planner) settle() {
 	clear(p.state)
 }
 
-// well returns the nodes without a fault.
+// healthy returns the nodes without a fault.
 func (p *planner) well() []int {
 	return slices.DeleteFunc(slices.Clone(p.nodes), func(n int) bool { return p.state[n] != "" })
 }
@@ -199,9 +199,9 @@ func (p *planner) fault() {
 	}
 }
 
-// can reports whether a kind of fault can begin. A second disk is lost only after the
-// data of the first has been copied to other nodes: otherwise the loss of an acknowledged
-// write would not be a broken promise.
+// can reports whether a kind of fault can begin. A second disk is lost only after the data of the
+// first has been copied to other nodes: otherwise the loss of an acknowledged write would not
+// violate the guarantee.
 func (p *planner) can(kind string) bool {
 	if slices.Contains(labOnly, kind) && !p.Lab {
 		return false

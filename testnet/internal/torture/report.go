@@ -27,10 +27,10 @@ type Report struct {
 	Faults  []people.Fault // in answers and in sessions
 	Ended   []string       // unexpected exits of nodes
 	Jobs    int            // that were accepted
-	Excused int            // acknowledged acts whose loss the promise permits
+	Excused int            // acknowledged actions whose loss the guarantee permits
 }
 
-// OK reports whether all promises held.
+// OK reports whether all guarantees held.
 func (r *Report) OK() bool { return len(r.Faults)+len(r.Ended) == 0 }
 
 func (r *Report) outcome() string {
@@ -48,8 +48,8 @@ func (r *Report) outcome() string {
 	return strings.Join(append(parts, r.Ended...), ", ")
 }
 
-// count returns the number of things with faults of a kind. A thing counts once, however
-// many nodes show the fault.
+// count returns the number of items with faults of a kind. An item counts once, however many nodes
+// show the fault.
 func (r *Report) count(kind string) int {
 	things := map[string]bool{}
 	for _, f := range r.Faults {
@@ -72,10 +72,10 @@ func (r *Report) fill(run *run) {
 	}
 }
 
-// Counts are the numbers of requests of people.
+// Counts holds the request counts of the simulated users.
 type Counts struct {
 	Acknowledged int
-	Copies       map[int]int // acknowledged acts by copies
+	Copies       map[int]int // acknowledged actions by copies
 	Uncertain    int
 	Reads        int
 	Errors       map[string]int
@@ -112,7 +112,7 @@ func (c Counts) total() int {
 // shown is the maximum number of faults that Print lists.
 const shown = 20
 
-// Print writes the report for people.
+// Print writes the report in human-readable form.
 func (r *Report) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	line := func(what, format string, args ...any) { fmt.Fprintf(t, "%s\t%s\n", what, fmt.Sprintf(format, args...)) }

@@ -25,14 +25,14 @@ import (
 // Timeouts for the cluster. The run fails if one is exceeded.
 const (
 	forgetWithin = 60 * time.Second // until the others accept that a dead node is forgotten
-	leaveWithin  = 3 * time.Minute  // until a node has handed over what it held
+	leaveWithin  = 3 * time.Minute  // until a node has handed over its data
 	settleWithin = 5 * time.Minute  // until all owners have converged
 	again        = 250 * time.Millisecond
 	ballast      = "ballast" // the file that fills a disk
 
-	// consequencesWithin is how long consequences of acts may take in a cluster without
-	// faults. It is longer than another owner waits before it takes over from one that
-	// announces no progress.
+	// propagateWithin is how long the asynchronous effects of actions may take in a cluster without
+	// faults. It is longer than another owner waits before it takes over from one that announces no
+	// progress.
 	consequencesWithin = 60 * time.Second
 )
 
@@ -247,7 +247,7 @@ func (r *rig) forget(ctx context.Context, index int, wipe bool) error {
 	})
 }
 
-// leave asks a node to leave, which takes place in the background. mend waits for it.
+// leave asks a node to leave, which takes place in the background. healAll waits for it.
 func (r *rig) leave(ctx context.Context, index int) error {
 	r.expect(index, true)
 	return r.as(index, func(c *client.Client) error {
@@ -323,7 +323,7 @@ var ends = map[string]string{
 	Kill: start, KillAll: start, Pause: resume, FullDisk: space, Rollback: start, Replace: start, Forget: start,
 }
 
-// mend ends all faults of nodes and of the network, and waits for nodes that are leaving.
+// healAll ends all faults of nodes and of the network, and waits for nodes that are leaving.
 func (r *rig) mend(ctx context.Context) error {
 	r.mu.Lock()
 	wrong := r.wrong
@@ -341,7 +341,7 @@ func (r *rig) mend(ctx context.Context) error {
 		}
 	}
 	end := func(n int) string { return ends[wrong[n]] }
-	// A paused node cannot be told that its links are restored.
+	// A paused node cannot be notified that its links are restored.
 	if err := r.each(ctx, paused, end); err != nil {
 		return err
 	}
@@ -383,7 +383,7 @@ func (r *rig) converge(ctx context.Context) error {
 	return nil
 }
 
-// drain waits until no node has changes whose consequences are not done.
+// drain waits until no node has changes left to process.
 func (r *rig) drain(ctx context.Context) error {
 	operator, err := r.cluster.OperatorToken()
 	if err != nil {

@@ -28,7 +28,7 @@ type Config struct {
 	Nodes   int // at the start
 	For     time.Duration
 	Without []string // kinds of fault to leave out
-	Rate    float64  // acts of users per second
+	Rate    float64  // user actions per second
 	Dir     string   // of the run; it need not exist
 	Binary  string   // of the node
 	Lab     bool     // lab.Command has started this process
@@ -55,7 +55,7 @@ type run struct {
 	rng     *rand.Rand
 	begun   time.Time
 	paused  time.Duration // time spent in settling since begun
-	owing   bool          // earlier builds have left consequences to later ones, which take them over
+	owing   bool          // earlier builds have left background work for later ones to take over
 
 	mu     sync.Mutex // guards Out
 	report Report
@@ -236,8 +236,8 @@ func (r *run) judge(ctx context.Context, last bool) error {
 	return nil
 }
 
-// newcomers signs up new users from time to time. A sign-up that no node acknowledges is
-// not a fault.
+// signUpLoop signs up new users from time to time. A sign-up that no node acknowledges is not a
+// fault.
 func (r *run) newcomers(ctx context.Context) {
 	for n := 1; loadgen.Pause(ctx, signUpEvery) == nil; n++ {
 		r.load.pause.RLock()
@@ -246,7 +246,7 @@ func (r *run) newcomers(ctx context.Context) {
 	}
 }
 
-// lines prints the state of the run every lineEvery.
+// printProgress prints the state of the run every lineEvery.
 func (r *run) lines(ctx context.Context) {
 	for loadgen.Pause(ctx, lineEvery) == nil {
 		c := r.counts()

@@ -77,7 +77,7 @@ func (u *upgrade) roll(ctx context.Context) error {
 	return nil
 }
 
-// exchange restarts a node with the later build, once all nodes report that this is safe.
+// upgradeNode restarts a node with the later build, once all nodes report that this is safe.
 func (u *upgrade) exchange(ctx context.Context, index int) error {
 	for _, n := range u.load.nodes.All() {
 		err := u.rig.until(ctx, settleWithin, func(ctx context.Context) error { return n.ReadyForRestart(ctx) })
@@ -119,7 +119,7 @@ func (u *upgrade) mix(ctx context.Context, later int) error {
 	return nil
 }
 
-// findUploads lets the load upload sounds once all nodes have that route, which came with wire 3.
+// findUploads lets the load upload audio files once all nodes have that route, which needs wire 3.
 func (u *upgrade) findUploads(ctx context.Context) error {
 	for _, n := range u.load.nodes.All() {
 		if health, err := n.Health(ctx); err != nil || health.Formats.Wire < 3 {
@@ -130,8 +130,8 @@ func (u *upgrade) findUploads(ctx context.Context) error {
 	return nil
 }
 
-// told checks that the later build's doctor reports a mix of builds exactly while the
-// nodes' formats differ.
+// checkDoctor checks that the later build's doctor reports a mix of builds exactly while the nodes'
+// formats differ.
 func (u *upgrade) told(ctx context.Context) error {
 	formats := map[client.Formats]bool{}
 	for _, n := range u.load.nodes.All() {
@@ -155,8 +155,8 @@ func (u *upgrade) told(ctx context.Context) error {
 	return nil
 }
 
-// listen checks the nodes' logs and the errors that clients received. An error in a log
-// is a fault, and so is a 5xx answer other than 503, and a write that was answered with 404.
+// checkErrors checks the nodes' logs and the errors that clients received. An error in a log is a
+// fault, and so is a 5xx answer other than 503, and a write that was answered with 404.
 func (u *upgrade) listen() error {
 	for i := range u.Nodes {
 		lines, err := complaints(u.cluster.Log(i + 1))
@@ -175,7 +175,7 @@ func (u *upgrade) listen() error {
 	return nil
 }
 
-// complaints returns the errors and panics in a node's log.
+// logErrors returns the errors and panics in a node's log.
 func complaints(path string) ([]string, error) {
 	f, err := os.Open(path)
 	if err != nil {

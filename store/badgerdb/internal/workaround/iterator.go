@@ -73,7 +73,7 @@ func firstError(v reflect.Value) error {
 	case tableType:
 		return blockError(v.FieldByIndex(tableError))
 	}
-	return nil // a memory table: its log was verified when it was opened
+	return nil // a memtable, whose log was verified on open
 }
 
 // blockError returns a copy of the error of a table's iterator, nil at the regular end of

@@ -20,15 +20,15 @@ import (
 // (CRC-32C), four bytes each, followed by a pb.ManifestChangeSet of that length.
 const manifestMagic = "Bdgr\x00\x00\x00\x08"
 
-// manifest is what the intact records of a manifest say.
+// manifest is the content of the intact records of a manifest.
 type manifest struct {
 	tables map[uint64]options.CompressionType
 	end    int  // of the last intact record
-	torn   bool // an incomplete record follows, as a power cut leaves it
+	torn   bool // an incomplete record follows, as after a power cut
 }
 
-// readManifest reads the manifest of a directory. Badger's own reader refuses most torn records,
-// and takes a damaged length in the middle for the end.
+// readManifest reads the manifest of a directory. Badger's own reader rejects most torn records,
+// and mistakes a damaged length in the middle for the end of the file.
 func readManifest(dir string) (manifest, error) {
 	b, err := os.ReadFile(filepath.Join(dir, badger.ManifestFilename))
 	if err != nil {
@@ -81,7 +81,7 @@ func (m manifest) verifyUnlisted(dir string, names []string, newest uint64, jour
 			continue
 		}
 		version, err := VerifyTable(dir, id, options.Snappy)
-		if IsDamage(err) || err == nil && version <= newest { // unfinished, or of a compaction
+		if IsDamage(err) || err == nil && version <= newest { // unfinished, or the output of a compaction
 			continue
 		}
 		if err == nil {

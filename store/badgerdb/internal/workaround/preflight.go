@@ -22,15 +22,15 @@ import (
 // ErrLocked is returned by Preflight for a directory that is in use.
 var ErrLocked = errors.New("the directory is locked")
 
-// Preflight looks for damage on which Badger would crash, or which it would take for the
-// remains of a crash and delete. It repairs the remains of a crash that Badger would refuse.
+// Preflight looks for damage that would crash Badger, or that Badger would mistake for the
+// leftovers of a crash and delete. It also repairs leftovers of a crash that Badger would reject.
 // journaled reports whether a version can be recovered without its table.
 func Preflight(dir string, journaled func(version uint64) (bool, error)) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
-	defer d.Close() // which unlocks
+	defer d.Close() // also releases the lock
 	if err := unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
 		return ErrLocked
 	} else if err != nil {
@@ -80,12 +80,12 @@ func withSuffix(names []string, suffix string) []string {
 	return names
 }
 
-// verifyLogs checks the key registry, the value logs and the logs of memory tables. It returns the
-// newest version in the latter.
+// verifyLogs checks the key registry, the value logs and the memtable logs. It returns the newest
+// version in the memtable logs.
 func verifyLogs(dir string, names []string) (newest uint64, err error) {
 	logs := withSuffix(names, ".mem")
 	for _, name := range slices.Concat(withSuffix(names, badger.KeyRegistryFileName), withSuffix(names, ".vlog"), logs) {
-		b, err := os.ReadFile(filepath.Join(dir, name)) // of twice a memory table at most
+		b, err := os.ReadFile(filepath.Join(dir, name)) // at most twice the size of a memtable
 		switch {
 		case err != nil:
 		case name == badger.KeyRegistryFileName:
@@ -123,10 +123,10 @@ func verifyHeader(b []byte) error {
 	return nil
 }
 
-// The log of a memory table is a header followed by entries: flags (1 byte), user flags
-// (1), the lengths of key and value and the expiry (varints), key, value, and a checksum
-// (4, CRC-32C). The last entry of a transaction has a key of Badger's own. Keys end with
-// the complement of their version.
+// A memtable log is a header followed by entries: flags (1 byte), user flags (1), the lengths of
+// key and value and the expiry (varints), key, value, and a checksum (4, CRC-32C). The last entry
+// of a transaction has one of Badger's internal keys. Keys end with the complement of their
+// version.
 const (
 	logHeader     = 20
 	finishedFlag  = 1 << 7
@@ -134,11 +134,11 @@ const (
 	versionSuffix = 8
 )
 
-// verifyLog looks for damage in the log of a memory table. Badger reads it up to the
-// first invalid entry, which it attributes to a crash, and drops the rest. Transactions
-// are written one at a time, each synced before the next, so a crash leaves at most one
-// incomplete. If more follow the invalid entry, Badger would drop acknowledged ones.
-// Only the newest log can have one. It returns the version of the last complete transaction.
+// verifyLog looks for damage in a memtable log. Badger reads the log up to the first invalid entry,
+// which it attributes to a crash, and drops the rest. Transactions are written one at a time, each
+// synced before the next, so a crash leaves at most one incomplete, and only in the newest log. If
+// more follow the invalid entry, Badger would drop acknowledged ones. verifyLog returns the version
+// of the last complete transaction.
 func verifyLog(b []byte, newest bool) (last uint64, err error) {
 	if err := verifyHeader(b); err != nil || len(b) <= logHeader {
 		return 0, err

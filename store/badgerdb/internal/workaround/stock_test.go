@@ -13,8 +13,8 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 )
 
-// These tests show what Badger does by itself, through its public API. The tests of the engine show
-// that it loses nothing in the same cases.
+// These tests show how unmodified Badger behaves through its public API. The engine's tests show
+// that the engine loses nothing in the same cases.
 
 const (
 	rows  = 2000
@@ -54,7 +54,7 @@ func write(t *testing.T, db *badger.DB, n int) {
 	}
 }
 
-// filled returns a directory whose rows are in one table, and the file of that.
+// filled returns a directory whose rows are in one table, and that table's file.
 func filled(t *testing.T) (dir, file string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -68,7 +68,7 @@ func filled(t *testing.T) (dir, file string) {
 	return dir, filepath.Join(dir, names[0])
 }
 
-// scan returns the number of rows that Badger finds, and what IteratorError says of that.
+// scan returns the number of rows that Badger finds, and the result of IteratorError.
 func scan(db *badger.DB) (n int, err error) {
 	txn := db.NewTransaction(false)
 	defer txn.Discard()
@@ -103,7 +103,7 @@ func TestStockBadgerDropsRowsWhenACompactionCannotCreateATable(t *testing.T) {
 	db := stock(t, dir)
 	write(t, db, 1)
 	id, _ := table.ParseFileID(file)
-	must(t, os.Mkdir(table.NewFilename(id+2, dir), 0o700)) // the one before is the memory table's
+	must(t, os.Mkdir(table.NewFilename(id+2, dir), 0o700)) // id+1 is used for the memtable
 	must(t, db.Close())
 	lostSilently(t, dir)
 }

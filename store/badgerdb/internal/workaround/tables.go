@@ -1,13 +1,13 @@
-// Package workaround has all code that depends on the internals of Badger: unexported functions,
+// Package workaround contains all code that depends on Badger's internals: unexported functions,
 // private fields and file formats. It exists because Badger 4.9 loses rows without an error:
 //
-//   - when a compaction cannot create a table, or meets a damaged block. The engine therefore
-//     compacts by itself, with Tables, CreateTable and Replace.
-//   - when a scan or a get meets a damaged block. IteratorError finds that out.
-//   - when it opens a directory whose manifest or log is damaged. Preflight refuses these.
+//   - when a compaction cannot create a table, or reads a damaged block. The engine therefore
+//     runs its own compactions, with Tables, CreateTable and Replace.
+//   - when a scan or a get reads a damaged block. IteratorError detects this.
+//   - when it opens a directory whose manifest or log is damaged. Preflight rejects these.
 //
 // stock_test.go demonstrates each loss. When one of its cases fails after an upgrade of Badger, the
-// matching code here can go.
+// matching code here can be deleted.
 package workaround
 
 import (
@@ -27,8 +27,8 @@ import (
 // Deletion is the bit in y.ValueStruct.Meta that marks a deleted key.
 const Deletion = 1
 
-// Tables returns the tables of a level; those after level 0 in the order of their keys. They can be
-// read until Replace removes them.
+// Tables returns the tables of a level, in key order except for level 0. They can be read until
+// Replace removes them.
 func Tables(db *badger.DB, level int) (tables []*table.Table) {
 	handler := levelOf(db, level).Elem()
 	mu := (*sync.RWMutex)(handler.FieldByName("RWMutex").Addr().UnsafePointer())
@@ -40,8 +40,9 @@ func Tables(db *badger.DB, level int) (tables []*table.Table) {
 	return tables
 }
 
-// CreateTable writes a table durably, except for its name, and opens it. fill adds at least one
-// entry. Badger's table.CreateTable writes through a memory map, so a full disk would end the process.
+// CreateTable writes and syncs a table, but not its directory entry, and opens it. fill must add at
+// least one entry. Badger's table.CreateTable writes through a memory map, so a full disk would
+// kill the process.
 func CreateTable(db *badger.DB, fill func(*table.Builder)) (*table.Table, error) {
 	opts := buildTableOptions(db)
 	b := table.NewTableBuilder(opts)
@@ -67,15 +68,15 @@ func CreateTable(db *badger.DB, fill func(*table.Builder)) (*table.Table, error)
 	return table.OpenTable(mapped, opts)
 }
 
-// Change is a change of the tree: new tables enter level To, in the place of Upper and Lower.
+// Change is a change to the LSM tree: new tables in level To replace Upper and Lower.
 type Change struct {
 	From, To     int
 	Upper, Lower []*table.Table // of the levels From and To
 }
 
-// Replace makes a change durable, whole or not at all, and takes over the new tables. The files of
-// the old ones go with their last reader. After an error only reopening tells which tables the
-// manifest has, so the files of both stay.
+// Replace applies a change durably and atomically, and takes ownership of the new tables. The files
+// of the old tables are deleted when their last reader is done. After an error, which tables the
+// manifest lists is unknown until reopening, so both sets of files are kept.
 func Replace(db *badger.DB, c Change, added []*table.Table) error {
 	var changes []*pb.ManifestChange
 	for _, t := range added {
@@ -97,7 +98,7 @@ func Replace(db *badger.DB, c Change, added []*table.Table) error {
 		Release(added))
 }
 
-// Release lets go of new tables. Those that are in no level are removed.
+// Release drops the references to new tables. Those that are not in any level are deleted.
 func Release(tables []*table.Table) (err error) {
 	for _, t := range tables {
 		err = errors.Join(err, t.DecrRef())
@@ -115,8 +116,8 @@ func levelOf(db *badger.DB, level int) reflect.Value {
 	return field(db, levelsField).Elem().FieldByName("levels").Index(level)
 }
 
-// Badger exports no way to add or replace tables. These are the functions with which it does so
-// itself. The linker checks their names, and a test their signatures.
+// Badger exports no way to add or replace tables. These are the functions that it uses internally.
+// The linker checks their names, and a test checks their signatures.
 
 //go:linkname buildTableOptions github.com/dgraph-io/badger/v4.buildTableOptions
 func buildTableOptions(*badger.DB) table.Options

@@ -16,8 +16,8 @@ import (
 // ErrCorrupt is the error for a file whose content has changed.
 var ErrCorrupt = errors.New("it is corrupt")
 
-// IsDamage reports whether an error of reading or checking a file is about its content. An error of
-// the operating system, such as a lack of descriptors or a failed read, says nothing about that.
+// IsDamage reports whether an error from reading or checking a file means that its content is
+// damaged. Operating system errors, such as a lack of file descriptors or a failed read, do not.
 func IsDamage(err error) bool {
 	var system syscall.Errno
 	return err != nil && !errors.As(err, &system)
@@ -41,15 +41,15 @@ func verifyTables(dir string, ids map[uint64]options.CompressionType) (newest ui
 	return newest, err
 }
 
-// VerifyTable reads a table, compares all its checksums, and returns its newest version. Badger
-// itself opens tables in goroutines of its own, where damage ends the process.
+// VerifyTable reads a table, verifies all its checksums, and returns its newest version. Badger
+// opens tables in its own goroutines, where damage would kill the process.
 func VerifyTable(dir string, id uint64, compression options.CompressionType) (newest uint64, err error) {
 	data, err := os.ReadFile(table.NewFilename(id, dir))
 	if err != nil {
 		return 0, err
 	}
 	defer func() {
-		if recover() != nil { // over a length that is out of range
+		if recover() != nil { // caused by an out-of-range length
 			err = ErrCorrupt
 		}
 		if err != nil {

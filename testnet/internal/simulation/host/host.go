@@ -93,7 +93,7 @@ func build(ctx context.Context, cfg Config) (string, error) {
 	return path, nil
 }
 
-// arguments returns the arguments of the test binary, which fails after a time of its own clock
+// arguments returns the arguments of the test binary, which fails after timeout on its own clock,
 // unless that is 0.
 func arguments(timeout time.Duration) []string {
 	return []string{"-test.run=^TestSchedule$", "-test.timeout=" + timeout.String()}
@@ -144,7 +144,7 @@ func cause(out string) string {
 	return simulation.NoPanic
 }
 
-// end returns the part of a run's output that tells why it ended.
+// end returns the part of a run's output that shows why it ended.
 func end(out string) string {
 	const most = 4000
 	for _, sign := range []string{"panic: ", "fatal error: "} {

@@ -50,8 +50,8 @@ func TestARunIsAFunctionOfItsSchedule(t *testing.T) {
 }
 
 // mutations are the deliberate faults of store/replica, store/blocks and services/objects, with the
-// number of seeds within which each must be noticed. That is ten times what is needed on average, because native
-// runs leave interleavings to chance.
+// number of seeds within which each must be detected. That is ten times what is needed on average,
+// because native runs leave interleavings to chance.
 var mutations = []struct {
 	name  string
 	seeds uint64
@@ -69,8 +69,8 @@ var mutations = []struct {
 	{"drop-marks-early", 3000},
 }
 
-// most is the maximum number of seeds of a mutation that is tested with less than an
-// hour left.
+// most is the largest number of seeds for which a mutation is tested when less than an hour is left
+// before the test deadline.
 const most = 1000
 
 func TestTheSimulationNoticesWhatIsBrokenOnPurpose(t *testing.T) {
@@ -105,12 +105,12 @@ func TestTheSimulationNoticesWhatIsBrokenOnPurpose(t *testing.T) {
 	}
 }
 
-// shown has a schedule for each deliberate fault that comes to light with a few acts which random
-// schedules rarely have together.
+// knownSchedules has a schedule for each deliberate fault that is exposed by a few actions which
+// random schedules rarely combine.
 var shown = map[string]simulation.Schedule{
 	"keep-lease": onNodes(3,
 		simulation.Act{Kind: "add-job", Node: 1, Session: 1, Row: 1},
-		simulation.Act{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that goes away
+		simulation.Act{Kind: "work", Node: 2, Session: 2, Row: 1, After: time.Second}, // by a worker that disappears
 	),
 	// Nodes that own no copy have cached rows which are then removed, or which their session then changes.
 	"skip-feed": onNodes(5, slices.Concat(putAll(1), eachRow("read", 2, 2), eachRow("read", 2, 2), eachRow("remove", 1, 1))...),
@@ -138,14 +138,15 @@ var shown = map[string]simulation.Schedule{
 			{Kind: "partition", N: 1 << (second - 1), After: 100 * time.Millisecond},
 		}
 	}),
-	// A node that nobody can tell of it writes again after its disk was rolled back.
+	// A node writes again after its disk was rolled back, while no peer can inform it of that.
 	"trust-old-disk": onNodes(3, slices.Concat(
 		putAll(1),
 		[]simulation.Act{{Kind: "partition", N: 1}, {Kind: "roll-back", Node: 1, N: 3}, {Kind: "restart", Node: 1}, {Kind: "quiet", N: 3}},
 		putAll(2),
 		[]simulation.Act{{Kind: "heal", After: 10 * time.Second}},
 	)...),
-	// A node alone has writes that no other has, and is then to store next to nothing.
+	// An isolated node has writes that no other has, and its weight is then reduced to almost
+	// nothing.
 	"drop-copy-early": onNodes(4, slices.Concat(
 		[]simulation.Act{{Kind: "partition", N: 1, After: time.Second}},
 		putAll(2),
@@ -157,8 +158,8 @@ func onNodes(nodes int, acts ...simulation.Act) simulation.Schedule {
 	return simulation.Schedule{Seed: 1, Nodes: nodes, MaxDelay: 5 * time.Millisecond, Acts: acts}
 }
 
-// inEveryOrder repeats some acts for every order of three nodes, since the order in which an app's
-// account prefers them is random.
+// inEveryOrder repeats some actions for every order of three nodes, since the order in which an
+// app's account prefers them is random.
 func inEveryOrder(acts func(home, second, third int) []simulation.Act) simulation.Schedule {
 	all := []simulation.Act{{Kind: "app-read", Node: 1}} // signs up
 	for _, order := range [][3]int{{1, 2, 3}, {1, 3, 2}, {2, 1, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}} {
@@ -168,8 +169,8 @@ func inEveryOrder(acts func(home, second, third int) []simulation.Act) simulatio
 	return onNodes(3, append(all, simulation.Act{Kind: "quiet", N: 3})...)
 }
 
-// putAll returns acts in which a session puts all rows by way of node 1, which alone has them at
-// first.
+// putAll returns actions in which a session puts all rows through node 1, which is the only one to
+// have them at first.
 func putAll(session int) (acts []simulation.Act) {
 	for row := 1; row <= 9; row++ {
 		acts = append(acts, simulation.Act{Kind: "put", Node: 1, Session: session, Row: row, N: 1, After: 10 * time.Millisecond})
@@ -177,7 +178,7 @@ func putAll(session int) (acts []simulation.Act) {
 	return acts
 }
 
-// eachRow returns an act of one kind for each row.
+// eachRow returns an action of one kind for each row.
 func eachRow(kind string, node, session int) (acts []simulation.Act) {
 	for row := 1; row <= 9; row++ {
 		acts = append(acts, simulation.Act{Kind: kind, Node: node, Session: session, Row: row, After: 50 * time.Millisecond})
@@ -185,8 +186,8 @@ func eachRow(kind string, node, session int) (acts []simulation.Act) {
 	return acts
 }
 
-// cutFromEachPair returns acts that cut node 1 off from each pair of the four others in turn, and remove a
-// row of each partition through that pair. The remaining nodes reach both sides.
+// cutFromEachPair returns actions that cut node 1 off from each pair of the four others in turn,
+// and remove a row of each partition through that pair. The remaining nodes reach both sides.
 func cutFromEachPair() (acts []simulation.Act) {
 	for a := 2; a <= 5; a++ {
 		for b := a + 1; b <= 5; b++ {
@@ -197,8 +198,8 @@ func cutFromEachPair() (acts []simulation.Act) {
 	return acts
 }
 
-// writeAndRead returns acts in which a session writes rows by way of node 1 and reads each on node 2, faster
-// than their changes are pushed.
+// writeAndRead returns actions in which a session writes rows through node 1 and reads each on node
+// 2, faster than their changes are pushed.
 func writeAndRead() (acts []simulation.Act) {
 	for i := range 90 {
 		acts = append(acts,

@@ -14,8 +14,8 @@ import (
 // native is the path of a program for this machine.
 type native string
 
-// hung is how long no run takes, even on a busy machine. Goroutines that wait for a lock stop the
-// virtual time, and with it what would end the run.
+// hangTimeout is longer than any run takes, even on a busy machine. Goroutines that wait for a lock
+// stop virtual time, and with it the watchdog that would end the run.
 const hung = 5 * time.Minute
 
 func (native) close(context.Context) error { return nil }

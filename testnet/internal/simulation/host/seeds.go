@@ -34,8 +34,8 @@ func (t *Total) Add(o Outcome) {
 	}
 }
 
-// Seeds runs the schedules of n seeds on concurrent workers, and yields each outcome as
-// soon as it is there. All runs have ended when the loop over it ends.
+// Seeds runs the schedules of n seeds on concurrent workers, and yields each outcome as soon as it
+// is available. All runs have ended when the loop over it ends.
 func (h *Host) Seeds(ctx context.Context, from, n uint64, workers int, mutation string) iter.Seq[Outcome] {
 	return func(yield func(Outcome) bool) {
 		ctx, cancel := context.WithCancel(ctx)

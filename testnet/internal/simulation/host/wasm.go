@@ -66,8 +66,8 @@ func (w *wasm) run(ctx context.Context, seed uint64, mutation string, input []by
 	return out.String(), nil
 }
 
-// alone returns the configuration of a program whose clock and random source depend only
-// on the seed.
+// deterministicConfig returns the configuration of a program whose clock and random source depend
+// only on the seed.
 func alone(seed uint64) wazero.ModuleConfig {
 	const tick = 1000 // nanoseconds from one reading of a clock to the next
 	wall := int64(1_000_000_000_000_000_000)

@@ -76,8 +76,8 @@ func (l *Lab) host(index int) (*host, error) {
 	return h, nil
 }
 
-// Set replaces the state of all links. Each key has the nodes that a link leads from and
-// to. The links of this process to the nodes always work.
+// Set replaces the state of all links. Each key is the source and the destination node of a link.
+// The links between this process and the nodes always work.
 func (l *Lab) Set(links map[[2]int]Link) {
 	byAddr := make(map[[2]netip.Addr]Link, len(links))
 	for ends, link := range links {

@@ -36,8 +36,8 @@ func Command(ctx context.Context, args ...string) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-// MountProc mounts a /proc that shows the processes of this namespace. Without it,
-// running processes cannot be told from ended ones.
+// MountProc mounts a /proc that shows the processes of this namespace. Without it, running
+// processes cannot be distinguished from ended ones.
 func MountProc() error {
 	if err := unix.Mount("none", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("lab: keep mounts to this process: %w", err)

@@ -63,7 +63,7 @@ func (r *relay) set(links map[[2]netip.Addr]Link) {
 	r.links = links
 }
 
-// maxPacket is the greatest IPv4 packet.
+// maxPacket is the maximum size of an IPv4 packet.
 const maxPacket = 65535
 
 // forward relays what a device sends until it is closed.
@@ -111,7 +111,7 @@ func (r *relay) deliver(out device, packet []byte) {
 	r.passed.Add(1)
 }
 
-// ends reads the addresses of an IPv4 packet.
+// endpoints returns the source and destination addresses of an IPv4 packet.
 func ends(packet []byte) (from, to netip.Addr, ok bool) {
 	if len(packet) < 20 || packet[0]>>4 != 4 {
 		return from, to, false

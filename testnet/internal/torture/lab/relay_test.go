@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// sink is a device that keeps what it is sent.
+// sink is a device that stores the packets sent to it.
 type sink struct{ got chan []byte }
 
 func (sink) Read([]byte) (int, error) { return 0, errors.New("silent") }
